@@ -54,6 +54,7 @@ func (r *resources) openRemote() error {
 	r.remote = &remote{prefix: archive.NewPrefix(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
 	r.remote.prefix.RecordOwnershipIn(r.options.FS, r.storage.Dir.Path(ownershipFile))
+	r.remote.prefix.RunAs(r.options.Config.NodeID, kit.Random.Uint64())
 	r.remote.prefix.OwnedElsewhere(func() bool {
 		return r.policy.State().Policy.OwnsBucket(r.options.Config.NodeID)
 	})
@@ -131,6 +132,7 @@ func (r *resources) backupNode() *jobs.Node {
 func (r *resources) backupSpec() kit.Spec {
 	return backup.Spec(backup.Options{
 		Interval: func() time.Duration { return r.policy.Config().Remote.BackupInterval },
+		Grace:    func() time.Duration { return r.policy.Config().Remote.Grace },
 		Verification: func() (time.Duration, int64) {
 			settings := &r.policy.Config().Remote
 			return settings.VerifyInterval, int64(settings.VerifyBytes)

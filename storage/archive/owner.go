@@ -36,6 +36,7 @@ type Prefix struct {
 	root    atomic.Pointer[string]
 	owned   atomic.Pointer[Ownership] // as last read, if this cluster was the owner
 	record  ownershipRecord
+	process process
 
 	writerOf func(ctx context.Context, b bucket.Bucket, backup string) (cluster string) // may be nil
 }
@@ -73,7 +74,7 @@ func (p *Prefix) Acquire(ctx context.Context) (Ownership, error) {
 }
 
 // Confirm is like Acquire, but returns ErrEmpty for an empty prefix instead of taking ownership. Both
-// write the objects of this cluster in owners/ again if they are lost.
+// write the objects of this cluster in owners/ again if they are lost, and return ErrClone in a clone.
 func (p *Prefix) Confirm(ctx context.Context) (Ownership, error) {
 	found, err := p.findOwner(ctx)
 	if err != nil {
@@ -85,6 +86,9 @@ func (p *Prefix) Confirm(ctx context.Context) (Ownership, error) {
 	}
 	if err := p.repair(ctx, found); err != nil {
 		return Ownership{}, fmt.Errorf("repair %s: %w", ownerName(found.Owner), err)
+	}
+	if err := p.checkProcess(ctx, found.Ownership); err != nil {
+		return Ownership{}, err
 	}
 	return found.Ownership, nil
 }

@@ -42,7 +42,8 @@
 // # Health
 //
 // Every node probes the bucket by reading its owner and checking for a newer backup or verification. It does
-// so every probeInterval, every reprobeInterval while probes fail, and when another node announces either.
+// so every probeInterval, every reprobeInterval while probes fail, and when another node announces either. It
+// also probes three times in each remote.grace, since that is how it refuses its clones (storage/archive).
 // Every tickInterval it polls the other nodes for up to pollTimeout, so each node's status lists the problems
 // of the whole cluster.
 //

@@ -175,6 +175,9 @@ func (a *Actor) maybeProbe(c *kit.Context) {
 	if m.probeErr != nil || m.Newest == nil && elsewhere != "" {
 		pause = reprobeInterval
 	}
+	if grace := a.options.Grace(); grace >= 0 { // A probe refuses a clone before that removes a segment.
+		pause = min(pause, grace/3)
+	}
 	if m.probing || c.Now().Sub(m.probed).Abs() < pause || node.Env.Image().ClusterID() == "" {
 		return
 	}

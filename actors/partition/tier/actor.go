@@ -72,6 +72,7 @@ type actor struct {
 	until         time.Time // when ownership must be checked again
 	checkingOwner bool
 	ownerRetry    retry  // back-off of the ownership check
+	clones        int32  // archive.Prefix.Clones at the last tick
 	searched      uint64 // version of the metadata image that was last searched for a tiered topic
 
 	checks        objectChecks
@@ -130,6 +131,11 @@ func (a *actor) takeResults(c *kit.Context) {
 // onTick finds the partitions that this node leads and schedules their work. It does not wait for the results
 // of its own proposals: a rejected change is proposed again at the next tick.
 func (a *actor) onTick(c *kit.Context) {
+	if clones := a.options.Prefix.Clones(); clones != a.clones {
+		a.clones = clones
+		c.Log().Error().Stringer("bucket", a.options.Prefix.Bucket()).
+			Msg("a copy of this node was started on the same bucket, and is refused; give it another remote.url")
+	}
 	led := make(map[*partition.Replica]*uploadState, len(a.states))
 	problem := a.ownershipProblem()
 	a.options.Table.Each(func(topic *partition.Topic) bool {
@@ -158,7 +164,8 @@ func (a *actor) onTick(c *kit.Context) {
 }
 
 // stateOf returns the upload state of a leader replica that is or was tiered, and nil for other replicas. A
-// new leader epoch starts with an empty state, once the task of the previous epoch has ended.
+// new leader epoch starts with an empty state, once the task of the previous epoch has ended. So does each
+// refusal of a clone, which may have uploaded segments by then, and listed those of this log as abandoned.
 func (a *actor) stateOf(replica *partition.Replica) *uploadState {
 	if replica == nil {
 		return nil
@@ -171,8 +178,8 @@ func (a *actor) stateOf(replica *partition.Replica) *uploadState {
 	if view == nil || !leadership.Ready || !replica.Config().Tiered && view.Remote().Number == 0 {
 		return nil
 	}
-	if d == nil || d.epoch != leadership.Epoch {
-		d = &uploadState{replica: replica, epoch: leadership.Epoch, needsCleanup: true}
+	if d == nil || d.epoch != leadership.Epoch || d.clones != a.clones {
+		d = &uploadState{replica: replica, epoch: leadership.Epoch, clones: a.clones, needsCleanup: true}
 	}
 	return d
 }

@@ -77,10 +77,11 @@ type topicCleanup struct {
 // stop the others. A cluster that is yet to be restored lacks all topics, so it touches none.
 func (s *topicCleanup) run(ctx context.Context) (err error) {
 	o := s.options
-	if s.ownership, err = o.Prefix.ReadOwnership(ctx); errors.Is(err, archive.ErrEmpty) {
+	s.ownership, err = o.Prefix.Confirm(ctx)
+	if errors.Is(err, archive.ErrEmpty) || errors.Is(err, archive.ErrForeign) {
 		return nil
 	}
-	if err != nil || !s.ownership.Settled || s.ownership.Cluster != o.Image().ClusterID() {
+	if err != nil || !s.ownership.Settled {
 		return err
 	}
 	topics, err := archive.TopicNames(ctx, o.Prefix.Bucket(), s.ownership)

@@ -17,8 +17,9 @@ import (
 type uploadState struct {
 	replica *partition.Replica
 	epoch   protocol.LeaderEpoch
-	queued  bool // the partition is in actor.queue
-	busy    bool // a background task is running for the partition
+	clones  int32 // actor.clones when the state was created
+	queued  bool  // the partition is in actor.queue
+	busy    bool  // a background task is running for the partition
 	retry   retry
 
 	// The records below pendingEnd have been waiting for their upload since pendingSince.

@@ -20,7 +20,7 @@ import (
 // smallObjects has a pattern for each kind of object that holds no records.
 var smallObjects = []string{
 	`^/owners/\d+$`, `^/owners/\d+\.settled$`, `/backups/\d+-\d+$`, `/backups/\d+-choice\.txt$`,
-	`/backups/\d+-choice-`, `/backups/\d+-report\.json$`, `\.list$`, `/verifications/`,
+	`/backups/\d+-choice-`, `/backups/\d+-report\.json$`, `\.list$`, `/verifications/`, `/nodes/`,
 }
 
 var harms = map[string]func(c *cluster, path string){

@@ -1,0 +1,83 @@
+package tier_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// startClone starts a node on a copy of the disk, in a network of its own and with the same bucket.
+func (w *world) startClone(disk *vfs.Mem) *world {
+	clone := &world{t: w.t, began: w.began.Add(time.Hour), written: 100}
+	clone.Node = testcluster.Start(w.t, 1, clone.configure, func(n *testcluster.Node) {
+		n.FS, n.Config.DataDir = vfs.Mount(w.Disk, "/copy", disk), "/copy/data"
+	}).StopAtEnd(w.t).Nodes[0]
+	clone.client = clone.newClient(kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	clone.admin = kadm.NewClient(clone.client)
+	return clone
+}
+
+func TestACloneIsRefusedAndRemovesNothingOfItsOriginal(t *testing.T) {
+	for name, remove := range map[string]func(*world){
+		"retention": func(clone *world) { must(clone.t, clone.alter("retention.ms", "1")) },
+		"deletion": func(clone *world) {
+			_, err := clone.admin.DeleteTopic(clone.t.Context(), topic)
+			must(clone.t, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tiered(t, func(w *world) {
+				disk := w.restartOn(nil)
+				w.write(50)
+				pass(3 * time.Second)
+				used := w.segmentObjects()
+				clone := w.startClone(disk)
+				clone.write(30)
+				pass(2 * time.Second)
+				remove(clone)
+				pass(3 * grace)
+				clone.wantProblem("runs on a copy of the other's data directory")
+
+				must(w.t, w.Stop()) // The clone stays refused.
+				pass(3 * grace)
+				must(w.t, w.Start())
+				pass(3 * grace)
+				if lost := without(used, w.objects()); len(lost) > 0 {
+					w.t.Fatalf("the bucket has lost %v", lost)
+				}
+				w.read(0)
+			})
+		})
+	}
+}
+
+func TestTheOriginalTakesBackTheSegmentsThatItsCloneHasAbandoned(t *testing.T) {
+	tiered(t, func(w *world) {
+		disk := w.restartOn(nil)
+		w.write(50)
+		pass(lag + 3*grace)
+		used := w.segmentObjects()
+		w.startClone(disk).write(30)
+		pass(grace / 2)
+		ownership, err := archive.NewPrefix(w.bucket(), func() string { return "" }, nil).ReadOwnership(w.t.Context())
+		must(w.t, err)
+		orphans, err := archive.Orphans(w.t.Context(), w.bucket(), ownership, func([16]byte) bool { return true })
+		must(w.t, err)
+		for _, orphan := range orphans {
+			if slices.Contains(used, orphan.Name) {
+				w.t.Errorf("%s is in use, and counts as an orphan", orphan.Name)
+			}
+		}
+		if got := strings.Join(statusOf(w.t, w.Cluster.Dial, "node-1").Problems, "\n"); strings.Contains(got, "cannot") {
+			w.t.Errorf("the original has the problem %q", got)
+		}
+	})
+}
