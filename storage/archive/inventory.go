@@ -139,6 +139,22 @@ func (v *Inventory) Partition() int32 {
 	return int32(index)
 }
 
+// Missing returns up to limit of the segments that lack an object, or whose log has another size.
+func (v *Inventory) Missing(segments []partitionlog.RemoteSegment, limit int) []partitionlog.RemoteSegment {
+	sizes := make(map[string]int64, len(v.Objects))
+	for _, object := range v.Objects {
+		sizes[path.Base(object.Name)] = object.Bytes
+	}
+	var missing []partitionlog.RemoteSegment
+	for _, s := range segments {
+		name := stem(s.RemoteID)
+		if len(missing) < limit && (sizes[name+SuffixIndex] == 0 || sizes[name+SuffixLog] != s.Bytes) {
+			missing = append(missing, s)
+		}
+	}
+	return missing
+}
+
 // HasAdoption reports whether the owner has recorded which segments it has adopted.
 func (v *Inventory) HasAdoption() bool { return v.adopted != nil }
 

@@ -50,9 +50,11 @@
 // of the topic. All other unused segments are orphans: a cleanup warns of them, and the operator removes
 // them.
 //
-// Listings cost money, so a partition is cleaned up only when there may be garbage: twice after a leader
-// change, after a failed upload, when segments have expired, and while unreferenced objects wait for their
-// second cleanup or for a backup to expire. The controller's node cleans up the folders of deleted topics.
+// A cleanup also finds the segments that are missing from the bucket, and has them checked and reported. So
+// it runs once in each remote.grace for a partition that has segments. Listings cost money, so any other
+// partition is cleaned up only twice after a leader change, after a failed upload, and while unreferenced
+// objects wait for their second cleanup or for a backup to expire. The controller's node cleans up the
+// folders of deleted topics.
 //
 // # Restored topics
 //

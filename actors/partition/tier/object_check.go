@@ -38,6 +38,8 @@ type replicaCheck struct {
 	retry   retry
 	seen    partitionlog.RemoteID // the last segment of the last successful check
 	seenAt  time.Time
+	// missing are segments that a cleanup has not found. They are checked until they are back, or have expired.
+	missing []partitionlog.RemoteSegment
 }
 
 // checked says that a check is over.
@@ -84,8 +86,8 @@ func (o *objectChecks) maybeQueue(now time.Time, check *replicaCheck) {
 }
 
 // due returns the segments to check, and whether the deletion of local records waits for the check. If no
-// deletion waits, it returns the newest segment every probeInterval, so that a node which cannot read the
-// bucket reports that before it has to lead.
+// deletion waits, it returns the missing segments, or else the newest segment every probeInterval, so that a
+// node which cannot read the bucket reports that before it has to lead.
 func (k *replicaCheck) due(now time.Time) (segments []partitionlog.RemoteSegment, evicts bool) {
 	view, config := k.replica.View(), k.replica.Config().Log
 	below := view.EvictionOffset()
@@ -97,6 +99,12 @@ func (k *replicaCheck) due(now time.Time) (segments []partitionlog.RemoteSegment
 		return segments, true
 	}
 	all := view.Remote().Segments
+	for len(k.missing) > 0 && (len(all) == 0 || k.missing[0].End < all[0].End) {
+		k.missing = k.missing[1:]
+	}
+	if len(k.missing) > 0 {
+		return k.missing, false
+	}
 	if n := len(all); n > 0 && all[n-1].RemoteID != k.seen && now.Sub(k.seenAt) >= probeInterval {
 		return all[n-1:], false
 	}
@@ -106,6 +114,10 @@ func (k *replicaCheck) due(now time.Time) (segments []partitionlog.RemoteSegment
 func (k *replicaCheck) problem() error {
 	if k.retry.pause < checkPatience {
 		return nil
+	}
+	if len(k.missing) > 0 && k.missing[0].Base < k.replica.View().LocalStart() {
+		return fmt.Errorf("the bucket has lost records of %s from offset %d on; put the object back, or trim the "+
+			"partition: %w", k.replica.Name(), k.missing[0].Base, k.retry.err)
 	}
 	return fmt.Errorf("cannot see the uploaded records of %s, so their local copies stay; all nodes need the "+
 		"same bucket, and a folder has to be shared among them: %w", k.replica.Name(), k.retry.err)
@@ -152,6 +164,9 @@ func (a *actor) onChecked(c *kit.Context, m checked) {
 		check.retry.after(c.Now(), m.err)
 	}
 	if m.err == nil {
+		if n := len(check.missing); n > 0 && check.missing[n-1].RemoteID == m.last {
+			check.missing = nil
+		}
 		check.seen, check.seenAt = m.last, c.Now()
 		a.checks.maybeQueue(c.Now(), check)
 	} else if problem := check.problem(); problem != nil {

@@ -13,8 +13,10 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// findings are the objects of a partition that nothing refers to.
+// findings are the differences between the objects of a partition and the segments that it refers to.
 type findings struct {
+	missing []partitionlog.RemoteSegment // the first segments that lack an object, or bytes of their log
+
 	suspects map[string]bool // found unreferenced for the first time, or needed by a backup
 	garbage  []string        // found unreferenced twice, and so safe to delete
 	orphans  int             // number of objects that only the operator may delete
@@ -32,12 +34,14 @@ type partitionCleanup struct {
 // cleanup lists the partition's folder and returns its unreferenced objects. before holds the suspects of the
 // previous cleanup.
 func (e *partitionTask) cleanup(ctx context.Context, before map[string]bool) (findings, error) {
+	uploaded := e.replica.View().Remote().Segments
 	inventory, err := archive.ReadInventory(ctx, e.options.Prefix.Bucket(), e.ownership, e.replica.Origin())
 	if err != nil {
 		return findings{}, err
 	}
+	missing := inventory.Missing(uploaded, segmentsPerCheck)
 	if len(inventory.Objects) == 0 || inventory.Damaged != nil {
-		return findings{damaged: inventory.Damaged}, nil
+		return findings{missing: missing, damaged: inventory.Damaged}, nil
 	}
 	// The listing may include uploads of a later leader. In that case this leadership check fails.
 	if err := e.propose(ctx, group.Confirm{Term: uint64(e.epoch)}); err != nil {
@@ -50,7 +54,9 @@ func (e *partitionTask) cleanup(ctx context.Context, before map[string]bool) (fi
 	for _, segment := range s.view.Remote().Segments {
 		s.referred[segment.RemoteID] = true
 	}
-	return s.run(ctx, before)
+	found, err := s.run(ctx, before)
+	found.missing = missing
+	return found, err
 }
 
 func (s *partitionCleanup) run(ctx context.Context, before map[string]bool) (findings, error) {
@@ -115,6 +121,9 @@ func (a *actor) noteFindings(c *kit.Context, d *uploadState, found findings) {
 	}
 	if found.damaged != nil {
 		a.log.Error().Err(found.damaged).Msg("cannot remove what has expired from the bucket")
+	}
+	if check := a.checks.replicas[d.replica]; check != nil {
+		check.missing = found.missing
 	}
 	// The leader before may be in the middle of an upload, which the first cleanup of a term does not see.
 	d.needsCleanup = d.needsCleanup || !d.compared || found.damaged != nil

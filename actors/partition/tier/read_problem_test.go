@@ -34,3 +34,23 @@ func TestAFailedReadIsAProblemUntilItsObjectIsRepairedOrDeleted(t *testing.T) {
 		w.wantProblem("")
 	})
 }
+
+func TestAMissingObjectIsAProblemBeforeAnybodyReadsIt(t *testing.T) {
+	tiered(t, func(w *world) {
+		pass(lag + 3*grace)
+		objects := w.objects()
+		repair := w.truncate(objects[3])
+		w.wantProblem(objects[3])
+		repair()
+		w.wantProblem("")
+
+		must(w.t, w.bucket().Remove(w.t.Context(), objects[4]))
+		w.wantProblem(objects[4])
+		w.wantProblem("the bucket has lost records of events-0 from offset 18 on")
+		var offsets kadm.Offsets
+		offsets.AddOffset(topic, 0, 27, -1)
+		_, err := w.admin.DeleteRecords(w.t.Context(), offsets)
+		must(w.t, err)
+		w.wantProblem("")
+	})
+}

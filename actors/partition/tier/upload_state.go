@@ -29,9 +29,8 @@ type uploadState struct {
 	stable      protocol.Offset
 	stableSince time.Time
 
-	compared     bool            // a cleanup has compared the bucket with the log, which uploads wait for
-	needsCleanup bool            // there may be objects that nothing refers to
-	first        protocol.Offset // end of the first remote segment at the last tick; 0: there was none
+	compared     bool // a cleanup has compared the bucket with the log, which uploads wait for
+	needsCleanup bool // there are segments to look for, or may be objects that nothing refers to
 	cleanedAt    time.Time
 	findings          // of the last cleanup; garbage is what is left to delete
 	last         task // kind of the last task
@@ -95,22 +94,14 @@ func (a *actor) changeOf(c *kit.Context, d *uploadState, view *partitionlog.View
 	return nil
 }
 
-// observe updates d from the log: since when records wait for upload, and whether remote segments have
-// expired.
+// observe notes since when records wait for their upload.
 func (d *uploadState) observe(now time.Time, view *partitionlog.View) {
-	remote := view.Remote()
-	if remote.End >= d.pendingEnd {
+	if view.Remote().End >= d.pendingEnd {
 		d.pendingEnd, d.pendingSince = view.LastStable(), now
 	}
 	if stable := view.LastStable(); stable != d.stable || d.stableSince.IsZero() {
 		d.stable, d.stableSince = stable, now
 	}
-	first := protocol.Offset(0)
-	if len(remote.Segments) > 0 {
-		first = remote.Segments[0].End
-	}
-	d.needsCleanup = d.needsCleanup || d.first != 0 && d.first != first
-	d.first = first
 }
 
 // taskOf returns what the partition needs next, and for an upload the offset that it goes up to. Removals and
@@ -173,7 +164,7 @@ func (a *actor) startTask(c *kit.Context, d *uploadState) {
 	switch next {
 	case cleanup:
 		before := d.suspects
-		d.needsCleanup = false
+		d.needsCleanup = len(view.Remote().Segments) > 0
 		work = func(ctx context.Context) (err error) {
 			result.findings, err = e.cleanup(ctx, before)
 			return err
@@ -211,7 +202,8 @@ func (a *actor) onEnded(c *kit.Context, m ended) {
 		}
 		d.garbage = nil
 	}
-	d.needsCleanup = d.needsCleanup || m.err != nil || len(d.suspects) > 0 || m.task == adopt
+	d.needsCleanup = d.needsCleanup || m.err != nil || len(d.suspects) > 0 || m.task == adopt ||
+		m.task == upload
 	a.noteResult(c, m, blocksUploads)
 	if a.stateOf(d.replica) == d {
 		a.schedule(c, d)
