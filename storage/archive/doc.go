@@ -3,6 +3,7 @@
 //
 //	owners/0000000001                     the first owner of the prefix; each takeover adds an object
 //	owners/0000000002.settled             the restore by that owner is complete
+//	owners/0000000003.claim-<id>          a cluster is about to write that owner
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.log      record batches
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<kind>-<owner>-<unique>.list           a segment list
@@ -20,7 +21,8 @@
 // # Owners
 //
 // A prefix belongs to the owner with the highest number, and only that cluster writes and deletes objects. An
-// owner object is created by a conditional write, so only one of two competing clusters wins. It is text:
+// owner object is created by a conditional write, so only one of two competing clusters wins. For services
+// without such writes, a claim comes before it (owner_claim.go). It is text:
 //
 //	chronik-owner 1
 //	cluster <id>

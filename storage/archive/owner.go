@@ -193,7 +193,7 @@ func (p *Prefix) writeNextOwner(ctx context.Context, before Ownership) (Ownershi
 	if next.Cluster == "" {
 		return Ownership{}, fmt.Errorf("cannot claim %s before the cluster is formed", p.bucket)
 	}
-	if err := putIfAbsent(ctx, p.bucket, ownerName(next.Owner), formatOwner(next)); err != nil {
+	if err := p.putOwner(ctx, next); err != nil {
 		return Ownership{}, err
 	}
 	return p.Confirm(ctx)

@@ -22,7 +22,10 @@ import (
 // Backups may run at several nodes at once, and no clock decides which chunks can go. A backup takes its
 // sequence number N before it uploads, names its chunks with N, and refers only to those and to the chunks of
 // a kept backup. It fails if another one has become backup N meanwhile. So once backup N exists, a chunk with
-// a number up to N that no kept backup refers to will never be referred to.
+// a number below N that no kept backup refers to will never be referred to.
+//
+// The chunks with the number N itself wait for the next backup. On a service without conditional writes, node
+// 1 may write backup N and prune, and node 2 then replace it with a backup N that refers to its own chunks.
 
 // removalsPerCheck is the number of objects that are removed after one check of bucket ownership.
 const removalsPerCheck = 100
@@ -160,7 +163,7 @@ func (n *Node) prune(
 	var obsolete []string
 	for object := range listing {
 		id, ok := chunks.Parse(object)
-		if ok && id.Owner == ownership.Owner && id.Sequence <= kept[0].name.Sequence {
+		if ok && id.Owner == ownership.Owner && id.Sequence < kept[0].name.Sequence {
 			obsolete = append(obsolete, object)
 		}
 	}

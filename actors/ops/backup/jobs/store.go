@@ -175,7 +175,8 @@ func (s *Store) checkNext(ctx context.Context, name manifest.Name) ([]stored, er
 	return all, err
 }
 
-// put stores a backup and reads it back.
+// put stores a backup and reads it back. On a service without conditional writes, another node's backup may
+// have replaced it by then.
 func (s *Store) put(
 	ctx context.Context, ownership archive.Ownership, name manifest.Name, m *manifest.Manifest,
 ) (stored, error) {
@@ -188,7 +189,10 @@ func (s *Store) put(
 	case errors.Is(err, bucket.ErrExists):
 		err = errOvertaken
 	case err == nil:
-		_, err = s.read(ctx, one.Name)
+		var found *manifest.Manifest
+		if found, err = s.read(ctx, one.Name); err == nil && !found.Time.Equal(m.Time) {
+			err = errOvertaken
+		}
 	}
 	return one, err
 }

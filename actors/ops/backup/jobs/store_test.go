@@ -1,0 +1,40 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// overwritten is a service without conditional writes, at which another node's write follows each one.
+type overwritten struct {
+	bucket.Bucket
+	later []byte
+}
+
+func (o overwritten) Put(ctx context.Context, name string, _ bucket.Body) error {
+	return o.Bucket.Put(ctx, name, bucket.BodyOf(o.later))
+}
+
+func TestABackupThatAnotherHasReplacedBeginsAgain(t *testing.T) {
+	b, err := bucket.Open(bucket.Options{URL: "/", FS: vfs.NewMem()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	later, err := manifest.Encode(&manifest.Manifest{Time: now.Add(-time.Microsecond)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := NewStore(archive.NewPrefix(overwritten{b, later}, func() string { return "cluster" }, nil))
+	ownership, name := archive.Ownership{Root: "cluster", Owner: 1}, manifest.Name{Owner: 1, Sequence: 1}
+	if _, err := store.put(t.Context(), ownership, name, &manifest.Manifest{Time: now}); !errors.Is(err, errOvertaken) {
+		t.Errorf("got %v, want %v", err, errOvertaken)
+	}
+}
