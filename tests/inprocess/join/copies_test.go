@@ -79,12 +79,14 @@ func TestASnapshotThatHasServedAloneSaysSoAtEveryStart(t *testing.T) {
 		one, two, three := w.first(), w.node(2, "node-1"), w.node(3, "node-1")
 		serve(one)
 		one.creates("orders", 1, "1")
+		one.warns("has never had other members", false)
 		snapshot := one.Disk.DurableClone()
 		serve(two, three)
 		one.sees(3)
 		stop(one, two, three)
-		one.Disk = snapshot
+		one.Disk, one.Join = snapshot, "node-2"
 		serve(one)
+		one.warns("has never had other members", true)
 		one.appends(1)
 		serve(two, three)
 		w.until("the snapshot is refused", func() error {
@@ -95,6 +97,8 @@ func TestASnapshotThatHasServedAloneSaysSoAtEveryStart(t *testing.T) {
 		})
 		stop(one)
 		time.Sleep(5 * time.Second)
+		one.fails(report)
+		one.Join = ""
 		one.fails(report)
 
 		one.Bind.Raft, one.Advertise.Raft = "", ""

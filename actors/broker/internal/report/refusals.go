@@ -34,8 +34,8 @@ func (r *Reporter) NoteRefusal(hello link.Hello) {
 // A node that has never had other members has probably lost its disk, and bootstrapped a cluster while its
 // own was away. It is not stopped: a forgotten machine must not end a cluster that was set up anew.
 func (r *Reporter) noteOtherCluster(own, other string) {
-	list, i := &r.warnings, r.Current.Image()
-	if r.Current.CaughtUp() && i.MemberCount() == 1 && !i.HasRetired() {
+	list := &r.warnings
+	if r.hasAlwaysRunAlone() {
 		list = &r.otherClusters
 	}
 	list.add(fmt.Sprintf("cluster %.40s calls node %d as its member, but the node runs cluster %s",
@@ -49,4 +49,14 @@ func (r *Reporter) otherClusterAlarms() []admin.Alarm {
 			"disk, or empty the directory and set join; otherwise stop the callers, which its log names, or remove " +
 			"the node from their cluster",
 	}.For(r.otherClusters.list(r.Now())...)
+}
+
+// aloneWarning is no problem, because a node whose cluster is about to grow is in the same state.
+const aloneWarning = "node %d has never had other members, though its configuration names some: if they " +
+	"have joined before, its disk is an old snapshot, and records written now are only there; start them"
+
+// hasAlwaysRunAlone reports whether the metadata knows of no other member, present or former.
+func (r *Reporter) hasAlwaysRunAlone() bool {
+	i := r.Current.Image()
+	return r.Current.CaughtUp() && i.MemberCount() == 1 && !i.HasRetired()
 }

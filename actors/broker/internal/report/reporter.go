@@ -77,6 +77,7 @@ type Reporter struct {
 	keptFolders     atomic.Pointer[string]    // see FindKeptFolders
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
 	needsPasswords  bool                      // see config.Config.NeedsPasswords
+	namesOthers     bool                      // [[peers]] or join names other nodes
 }
 
 // State has the values that only the root actor knows.
@@ -94,6 +95,7 @@ var ErrStarting = errors.New("the node is starting")
 func New(settings *config.Config, sources Sources) *Reporter {
 	r := &Reporter{
 		Sources: sources, Node: settings.NodeID, Begun: sources.Now(), needsPasswords: settings.NeedsPasswords(),
+		namesOthers: len(settings.Peers) > 1 || settings.Join != "",
 	}
 	r.transactions.maxTimeout = settings.Transactions.MaxTime
 	r.Publish(State{NotReady: ErrStarting})
@@ -167,6 +169,9 @@ func (r *Reporter) Status() admin.Status {
 	r.addPeerFindings(&status, i)
 	if state.NotReady == nil && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)
+	}
+	if state.NotReady == nil && r.namesOthers && r.hasAlwaysRunAlone() {
+		status.Warnings = append(status.Warnings, fmt.Sprintf(aloneWarning, r.Node))
 	}
 	if problem := r.UploadProblem.Load(); problem != nil {
 		status.BucketProblem = (*problem).Error()
