@@ -204,8 +204,8 @@ func (r *resources) prepareRepairs() {
 	r.refetch = refetch.Spec(refetch.Options{
 		NodeID: r.options.Config.NodeID, Shards: r.shards, Table: r.table, Image: r.current.Image,
 		Peers: r.peers, Metrics: r.options.registry, Log: r.options.Log, IsCurrent: r.current.CaughtUp,
-		ReportLoss: func(topic, text string) bool {
-			return r.report.ReportLostRecords(r.child(nameMetadata), topic, text)
+		ReportLoss: func(lost *partitionlog.Doubt, text string) bool {
+			return r.report.ReportLostRecords(r.child(nameMetadata), lost, text)
 		},
 	})
 }

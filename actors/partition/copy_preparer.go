@@ -15,6 +15,9 @@ import (
 // CopyAgain ends the failures of partitions that only a new copy can repair.
 const CopyAgain = "delete the topic here, and the mirror copies it again; or keep it with mirror failover"
 
+// salvagedFailure is stored as a CopyState.Failure and compared with it, so its text must not change.
+const salvagedFailure = "a salvage has given up some of its records; " + CopyAgain
+
 // prepareFollow begins a session. Its number contains the leader epoch, so no other leader accepts it.
 func (p *Preparer) prepareFollow() applier.Prepared {
 	if p.copy.Phase != image.Following {
@@ -73,12 +76,18 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 		return applier.Prepared{Err: group.ErrNotLeader{}} // The caller has yet to raise the term.
 	}
 	state.Since, state.BaseTerm = r.Target.Since, max(state.BaseTerm, r.BaseTerm)
+	if state.Failure == salvagedFailure { // The failure may end here, but the records stay lost.
+		state.LostBelow = p.next
+	}
 	switch {
 	case r.Target.Follows():
 		p.becomeFollowing(&state, &r)
 	case state.follows():
 		state.Phase, state.Failure, state.Fork = image.Aborting, "", p.fork(r.SourceEnd)
 		state.Fork.At, state.Fork.CurrentAt = r.Now, max(state.CurrentAt, r.CurrentAt)
+		if state.hasLost(&r.Target, r.Partition, p.start) {
+			state.Fork.CurrentAt = 0
+		}
 		if r.Target.Is(image.Sealed) {
 			state.Since-- // The partition is sealed once it is writable.
 		}

@@ -43,6 +43,8 @@ type CopyState struct {
 	CurrentAt int64 `json:"current_at,omitempty"`
 	// EmptyAt is such a time at which the log was empty, so that no deletion at the source could be missed.
 	EmptyAt int64 `json:"empty_at,omitempty"`
+	// LostBelow is like that of image.Copy, for a partition that was resumed after Remnant.NoteLoss.
+	LostBelow protocol.Offset `json:"lost_below,omitempty"`
 
 	Fork *Fork `json:"fork,omitempty"` // nil until the partition has stopped following
 }
@@ -95,16 +97,38 @@ type CopyDescription struct {
 	Stable protocol.Offset `json:"stable"`
 	End    protocol.Offset `json:"end"`
 	// Open says that a transaction is open. Stable does not show that if all of its records were deleted.
-	Open bool `json:"open,omitempty"`
+	Open    bool            `json:"open,omitempty"`
+	Start   protocol.Offset `json:"start,omitempty"`
+	Damaged bool            `json:"damaged,omitempty"` // see Replica.IsDamaged
 }
 
 // DescribeCopy describes a replica whose log is open.
 func DescribeCopy(r *Replica) CopyDescription {
 	state := CopyStateOf(r) // It comes first: a batch may be applied between the two, and then a seal.
 	view := r.View()
-	description := CopyDescription{State: *state, Stable: view.LastStable(), End: view.End()}
+	description := CopyDescription{
+		State: *state, Stable: view.LastStable(), End: view.End(), Start: view.Start(), Damaged: r.IsDamaged(),
+	}
 	view.EachOpen(func(int64, protocol.Offset) { description.Open = true })
 	return description
+}
+
+// Hole says why a partition of the topic with the state target lacks records between its start and its end,
+// or is empty. Such a copy may follow its source, but is neither current nor complete.
+func (d *CopyDescription) Hole(target *image.Copy, partition int32) string {
+	switch {
+	case d.State.hasLost(target, partition, d.Start):
+		return salvagedFailure
+	case d.Damaged:
+		return "some of its records are damaged in this cluster, as cluster status shows; repair them, or " +
+			CopyAgain
+	}
+	return ""
+}
+
+// hasLost reports whether records at or after start may have been given up.
+func (s *CopyState) hasLost(target *image.Copy, partition int32, start protocol.Offset) bool {
+	return max(s.LostBelow, target.LostBelow[partition]) > start
 }
 
 // IsCopying reports whether the replica's log or topic is read-only because of a mirror in either direction.

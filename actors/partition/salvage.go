@@ -62,8 +62,8 @@ func (r *Remnant) take(data []byte) error {
 // NoteLoss stops a partition that follows a source, since it would pass for a complete copy. It takes no
 // command, so it is only for a partition without other replicas.
 func (r *Remnant) NoteLoss() {
-	if r.copy.Phase == image.Following {
-		r.copy.Phase, r.copy.Failure = image.Failed, "a salvage has given up some of its records; "+CopyAgain
+	if r.copy.follows() {
+		r.copy.Phase, r.copy.Failure = image.Failed, salvagedFailure
 	}
 }
 

@@ -63,6 +63,8 @@ type Copy struct {
 	Ends []protocol.Offset `json:"ends,omitempty"`
 	// CurrentAt is when an adopted topic last had all that the source had, in Unix milliseconds; 0: unknown.
 	CurrentAt int64 `json:"current_at,omitempty"`
+	// LostBelow has, by partition, the end of the last range whose records this cluster has given up.
+	LostBelow map[int32]protocol.Offset `json:"lost_below,omitempty"`
 	// BaseTerm raises Partition.BaseTerm.
 	BaseTerm uint64 `json:"base_term,omitempty"`
 	// Configs are the topic configs that the mirror has set.

@@ -25,8 +25,8 @@ type Options struct {
 	Peers   *link.Peers // nil in a cluster of one
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
-	// ReportLoss has the metadata store a report of loss, and returns whether it has done so by now.
-	ReportLoss func(topic, text string) (isStored bool)
+	// ReportLoss has the metadata store the loss of a range, and returns whether it has done so by now.
+	ReportLoss func(lost *partitionlog.Doubt, text string) (isStored bool)
 	// IsCurrent reports whether Image has caught up with the cluster since the start.
 	IsCurrent func() bool
 }

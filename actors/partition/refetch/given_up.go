@@ -78,7 +78,7 @@ func (a *actor) findRecords(d *partitionlog.Doubt, answers []answer) (isHeld, is
 }
 
 func (a *actor) confirmLoss(c *kit.Context, on *shard.Shard, d *partitionlog.Doubt, isBlocking bool) {
-	if !a.options.IsCurrent() || !a.options.ReportLoss(d.Topic, fmt.Sprintf(
+	if !a.options.IsCurrent() || !a.options.ReportLoss(d, fmt.Sprintf(
 		"the salvage of node %d has given up records of %s-%d that no replica has, among the offsets %d to %d",
 		a.options.NodeID, d.Topic, d.Partition, d.Base, d.Next-1)) {
 		return

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
 	"sync"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/registry/idgaps"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // pendingLosses has the reports of loss that come with no change of the metadata, until it stores them. Their
@@ -37,12 +40,23 @@ func (r *Reporter) ReportLoss(metadataActor kit.Address, text string) (isStored 
 }
 
 // ReportLostRecords reports a loss in a topic once in each process, and returns whether the metadata has
-// stored the report. The schema registry first gets a gap in its ids. In a cluster with an older version,
-// which can store neither, only this node shows the report.
-func (r *Reporter) ReportLostRecords(metadataActor kit.Address, topic, text string) (isStored bool) {
+// stored the report. Before that, a mirrored partition is marked as incomplete, and the schema registry gets
+// a gap in its ids. In a cluster with a version that can store no report, only this node shows it.
+func (r *Reporter) ReportLostRecords(metadataActor kit.Address, lost *partitionlog.Doubt, text string) bool {
 	i, cause := r.Current.Image(), fmt.Sprintf("salvage:%08x", crc32.ChecksumIEEE([]byte(text)))
+	if topic := i.TopicByID(lost.TopicID); topic != nil && topic.Copy.Follows() &&
+		topic.Copy.LostBelow[lost.Partition] < lost.Next {
+		state := *topic.Copy
+		state.LostBelow = map[int32]protocol.Offset{}
+		maps.Copy(state.LostBelow, topic.Copy.LostBelow)
+		state.LostBelow[lost.Partition] = lost.Next
+		if i.Reads(image.SalvageFormat) { // An older version would drop the mark, so this waits for the upgrade.
+			metadataActor.Tell(metadata.Submit{Request: controller.SetCopy(topic.Name, state), Timeout: roundEvery})
+		}
+		return false
+	}
 	canStore := i.Reads(image.PolicyFormat)
-	if topic == image.SchemasTopic && canStore &&
+	if lost.Topic == image.SchemasTopic && canStore &&
 		!idgaps.Parse(i.DefaultConfigs()[kafkaconfig.RegistryIDGaps]).Knows(cause) {
 		gap := controller.AlterConfig{AllBrokers: true, Changes: []controller.Change{
 			{Name: kafkaconfig.RegistryIDGaps, Operation: controller.Append, Value: idgaps.Due(cause, idgaps.Size)},

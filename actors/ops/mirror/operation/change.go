@@ -162,6 +162,7 @@ func (w *change) release(phase image.CopyPhase) steps.Step {
 				changes := state.Mirror == w.mirror.Name && state.Phase != phase
 				*state = image.Copy{
 					Phase: phase, Version: state.Version, Mirror: state.Mirror, Cluster: state.Cluster, Source: state.Source,
+					LostBelow: state.LostBelow,
 				}
 				return changes
 			}))(c, done)

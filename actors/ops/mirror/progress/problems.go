@@ -98,11 +98,13 @@ func (b *Board) problemsOf(i *image.Image, mirror *image.Mirror) (problems []Pro
 			Text: "mirror " + mirror.Name + " " + fmt.Sprintf(format, values...),
 		})
 	}
-	var failed, paused, behind, expiring tally
+	var failed, holed, paused, behind, expiring tally
 	b.eachLed(i, mirror, func(p *led) {
 		switch {
 		case !p.topic.Copy.Follows():
 			return
+		case p.hole != "" && p.copy.Phase != image.Failed:
+			holed.add(p)
 		case p.state == api.Failed:
 			failed.add(p)
 			return
@@ -118,6 +120,9 @@ func (b *Board) problemsOf(i *image.Image, mirror *image.Mirror) (problems []Pro
 	status := "see chronik-server mirror status " + mirror.Name
 	if failed.count > 0 {
 		add("failed", "", "has stopped %s: %s", &failed, failed.cause)
+	}
+	if holed.count > 0 {
+		add("hole", "", "lacks records of %s: %s", &holed, holed.cause)
 	}
 	if mirror.Paused {
 		add("paused", "run chronik-server mirror resume "+mirror.Name, "is paused")

@@ -21,6 +21,7 @@ type led struct {
 	copy     *partition.CopyState
 	progress *Partition // may be nil
 
+	hole  string // see partition.CopyDescription.Hole
 	state api.State
 	known bool          // It has been current at some time.
 	age   time.Duration // since then, or since this node has had the partition
@@ -52,6 +53,10 @@ func (b *Board) eachLed(i *image.Image, mirror *image.Mirror, each func(*led)) {
 				since, p.known = time.UnixMilli(at), true
 			}
 			p.age = now.Sub(since).Abs() // A clock that has gone back proves nothing.
+			if topic.Copy.Follows() {
+				described := partition.DescribeCopy(replica)
+				p.hole = described.Hole(topic.Copy, replica.Partition)
+			}
 			p.state = p.stateIn(mirror)
 			each(&p)
 		}
@@ -64,7 +69,7 @@ func (p *led) stateIn(mirror *image.Mirror) api.State {
 		return api.Promoted
 	case !target.Follows():
 		return api.Promoting
-	case p.copy.Phase == image.Failed:
+	case p.copy.Phase == image.Failed, p.hole != "":
 		return api.Failed
 	case mirror.Paused || target.Paused:
 		return api.Paused
@@ -76,7 +81,7 @@ func (p *led) stateIn(mirror *image.Mirror) api.State {
 	return api.Behind
 }
 
-func (p *led) problem() string { return cmp.Or(p.copy.Failure, p.progress.problemText()) }
+func (p *led) problem() string { return cmp.Or(p.copy.Failure, p.hole, p.progress.problemText()) }
 
 // lag returns how many offsets were missing at the last contact.
 func (p *led) lag() (lag int64, known bool) {
@@ -93,7 +98,7 @@ func (p *led) describe(node int32) api.Partition {
 		described.Fork = p.copy.Fork
 		return described
 	}
-	if p.known {
+	if p.known && p.hole == "" {
 		described.Age = new(p.age.Seconds())
 	}
 	if lag, known := p.lag(); known {

@@ -126,6 +126,8 @@ func (r *round) checkComplete(topic *image.Topic, m measurement) (found measured
 			return found, fmt.Sprintf("%s in this cluster: %v", place, here.Err)
 		case here.Copy.State.Phase != image.Following:
 			return found, fmt.Sprintf("%s does not follow: %s", place, cmp.Or(here.Copy.State.Failure, "not yet"))
+		case here.Copy.Hole(topic.Copy, place.Partition) != "":
+			return found, fmt.Sprintf("%s is incomplete: %s", place, here.Copy.Hole(topic.Copy, place.Partition))
 		case there.Copy != nil && !planted.PromoteUnsealed &&
 			(there.Copy.State.Phase != image.Sealed || there.Copy.State.Attempt != found.attempt):
 			return found, fmt.Sprintf("%s is not read-only at the source yet", place)
