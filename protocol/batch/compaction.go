@@ -160,3 +160,22 @@ func Filler(base, last protocol.Offset, epoch protocol.LeaderEpoch) Batch {
 // IsFiller reports whether the batch only occupies offsets, like the result of Filler: it has no records and
 // no producer, and is no control batch.
 func (h Header) IsFiller() bool { return h.Count == 0 && !h.HasProducer() && !h.IsControl() }
+
+// compactedMark is the base timestamp of a CompactedFiller. No reader uses that field of an empty batch.
+const compactedMark = 1
+
+// CompactedFiller is a Filler which says that compaction may have removed its records, as opposed to a loss.
+func CompactedFiller(base, last protocol.Offset, epoch protocol.LeaderEpoch) Batch {
+	b := Filler(base, last, epoch)
+	binary.BigEndian.PutUint64(b[atBaseTimestamp:], compactedMark)
+	binary.BigEndian.PutUint32(b[atCRC:], b.computeCRC())
+	return b
+}
+
+// ShowsCompaction reports whether a batch lacks records, has a delete horizon, or is a CompactedFiller.
+func ShowsCompaction(h *Header) bool {
+	if h.IsFiller() {
+		return h.BaseTimestamp == compactedMark
+	}
+	return protocol.Offset(h.Count) < h.NextOffset()-h.BaseOffset || h.Attributes&flagDeleteHorizon != 0
+}

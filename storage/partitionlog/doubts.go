@@ -64,4 +64,5 @@ func (s *Shared) forgetComparisons(group wal.GroupID) {
 	delete(s.doubts, group)
 	delete(s.digests, group)
 	delete(s.uncompared, group)
+	s.takeChecksums(group)
 }

@@ -140,6 +140,11 @@ func (v *View) Read(from protocol.Offset, maxBytes int, atLeastOne bool) (Region
 	return v.ReadRequested(time.Time{}, v.end, from, maxBytes, atLeastOne)
 }
 
+// ReadBatch returns a copy of the batch that holds an offset below the end. The errors are those of Read.
+func (v *View) ReadBatch(offset protocol.Offset) (batch.Batch, error) {
+	return regionBytes(v.Read(offset, 0, true))
+}
+
 // ReadCommitted is Read for a reader that must not see open transactions: it returns records below the last
 // stable offset. Aborted ones are included, see Aborted.
 func (v *View) ReadCommitted(from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {

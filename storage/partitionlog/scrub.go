@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/digest"
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/sharedlog"
@@ -36,7 +37,8 @@ type LogScrub struct {
 	log           *Log            // at the first step
 	digest        *digest.Builder // nil if none is made
 	comparable    protocol.Offset // the first offset that is neither deleted nor compacted
-	checksumReads int
+	noted         []notedChecksum
+	sharedBatches int // that the digest has taken
 }
 
 // ScrubGroups returns the groups that have a log, in no order, and how many of these logs are not open.
@@ -72,8 +74,8 @@ func (s *Shared) ScrubLog(c *LogScrub, disk *scrubio.Disk, limit int64) (done bo
 	v := l.View()
 	if !c.begun {
 		c.begun, c.until, c.log = true, v.end, l
-		if !c.Single && s.isComparable(l) {
-			c.digest = new(digest.Builder)
+		if !c.Single {
+			s.beginDigest(c)
 		}
 		l.scrubSmallFiles(disk)
 		return l.files.absent.Load() && c.digest == nil
@@ -136,7 +138,7 @@ func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) erro
 		if err != nil {
 			return err
 		}
-		if r.unreadable == nil {
+		if r.unreadable == nil && !batch.ShowsCompaction(&h) {
 			c.digestBatch(&h, true)
 		}
 		c.Position, c.Offset = c.Position+int64(h.Size), h.NextOffset()
@@ -149,6 +151,9 @@ func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) erro
 
 // ScrubShared runs a step of the scrub of a WAL file, and reports the damage to the logs that need it.
 func (s *Shared) ScrubShared(c *sharedlog.FileScrub, disk *scrubio.Disk, limit int64) {
+	if s.makesDigests.Load() {
+		c.Verified = s.noteChecksum
+	}
 	c.Step(disk, limit, func(damaged *sharedlog.DamagedError) (needed bool) {
 		if l := s.log(damaged.Group); l != nil && l.reportShared(damaged) {
 			return true

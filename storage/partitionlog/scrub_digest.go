@@ -1,10 +1,12 @@
 package partitionlog
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
 
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/digest"
 	"github.com/chronik-go/chronik/storage/scrubio"
@@ -14,11 +16,17 @@ import (
 
 // The scrub of a log also makes its digest, which actors/partition/refetch compares with those of the other
 // replicas. It reads the segment files anyway. Batches in the shared log are scrubbed in the order of their
-// files, so the digest takes them from the indexes, which lack their checksums.
+// files, so the digest takes them from the indexes, and their checksums from what that earlier part of the
+// pass has noted. It reads a header only if there is no note, as for the files that a replay still needs.
+//
+// Replicas compact on their own, so a digest leaves out what compaction has touched. A log knows how far it
+// has compacted itself. A copy does not know that of its source, and goes by batch.ShowsCompaction.
 
 const (
-	// maxChecksumReads bounds the batches in the shared log whose checksums one digest has. Each costs a seek.
-	maxChecksumReads = 256
+	// maxSharedChecksums bounds the batches in the shared log whose checksums one digest has: the oldest ones.
+	maxSharedChecksums = 256
+	// maxNotedChecksums bounds the notes of all logs of a shard, to 16 MiB. Further checksums are read.
+	maxNotedChecksums = 1 << 20
 	// maxStepBatches bounds the batches that one step takes from the indexes.
 	maxStepBatches = 4096
 )
@@ -28,8 +36,7 @@ var errStepEnds = errors.New("the step ends here")
 // MakeDigests makes the scrubs of whole logs keep their digests. A node without peers needs none.
 func (s *Shared) MakeDigests() { s.makesDigests.Store(true) }
 
-// isComparable reports whether a log gets a digest. Replicas compact at different times, and a copy does not
-// know how far its source had come.
+// isComparable reports whether a log gets a digest. That of a compacted one would be nearly empty.
 func (s *Shared) isComparable(l *Log) bool {
 	l.mu.Lock()
 	isCompacted := l.config.Compact
@@ -37,11 +44,83 @@ func (s *Shared) isComparable(l *Log) bool {
 	return s.makesDigests.Load() && !isCompacted && len(l.files.givenUp()) == 0
 }
 
+// mappedForCopies returns the offset below which a snapshot transfer sends each filler as a
+// batch.CompactedFiller. The sender calls it after reading the batches.
+func (l *Log) mappedForCopies() protocol.Offset {
+	if s := l.files.shared; s == nil || !s.makesDigests.Load() {
+		return 0
+	}
+	return l.CompactionState().Mapped
+}
+
 // digestBatch adds an intact batch, unless replicas may differ in it.
 func (c *LogScrub) digestBatch(h *batch.Header, hasCRC bool) {
 	if c.digest != nil && h.BaseOffset >= c.comparable {
 		c.digest.Add(h, hasCRC)
 	}
+}
+
+// notedChecksum is the CRC of the batch at a sharedlog.Batch.Place.
+type notedChecksum struct {
+	place uint64
+	crc   uint32
+}
+
+func comparePlace(n notedChecksum, place uint64) int { return cmp.Compare(n.place, place) }
+
+// noteChecksum keeps the CRC of a verified batch for the scrub of its log, if it is among the oldest that
+// the log reads from the shared log.
+func (s *Shared) noteChecksum(group wal.GroupID, b sharedlog.Batch, crc uint32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	noted := s.checksums[group]
+	at, isNoted := slices.BinarySearchFunc(noted, b.Place(), comparePlace)
+	switch {
+	case isNoted || at == maxSharedChecksums || s.logs[group] == nil || !s.logs[group].View().shares(b.Base):
+		return
+	case len(noted) == maxSharedChecksums:
+		noted = noted[:len(noted)-1]
+	case s.checksumCount == maxNotedChecksums:
+		return
+	default:
+		s.checksumCount++
+	}
+	s.checksums[group] = slices.Insert(noted, at, notedChecksum{b.Place(), crc})
+}
+
+// shares reports whether an offset is in a shared range of the view.
+func (v *View) shares(offset protocol.Offset) bool {
+	at := v.find(offset)
+	return at >= 0 && v.segments[at].sharedRanges().holding(offset) != nil
+}
+
+// takeChecksums removes the notes of a group, and returns them by ascending place. The caller holds the lock.
+func (s *Shared) takeChecksums(group wal.GroupID) []notedChecksum {
+	noted := s.checksums[group]
+	delete(s.checksums, group)
+	s.checksumCount -= len(noted)
+	return noted
+}
+
+// beginDigest begins the scrub of a whole log.
+func (s *Shared) beginDigest(c *LogScrub) {
+	s.mu.Lock()
+	c.noted = s.takeChecksums(c.Group)
+	s.mu.Unlock()
+	if s.isComparable(c.log) {
+		c.digest = new(digest.Builder)
+	}
+}
+
+// checksumOf returns the CRC of the next batch in the shared log, or false.
+func (c *LogScrub) checksumOf(b *sharedlog.Batch, disk *scrubio.Disk) (uint32, bool) {
+	if c.sharedBatches++; c.sharedBatches > maxSharedChecksums {
+		return 0, false
+	}
+	if at, isNoted := slices.BinarySearchFunc(c.noted, b.Place(), comparePlace); isNoted {
+		return c.noted[at].crc, true
+	}
+	return c.log.files.store.ReadChecksum(disk, b)
 }
 
 // passShared moves the cursor over the next batches of a shared range.
@@ -57,10 +136,8 @@ func (c *LogScrub) passShared(sp *span, r *sharedRange, disk *scrubio.Disk, limi
 			if d := sp.sharedDamage.reaching(r.position(b.At)); b.IsGap() || d != nil && d.Base < b.Next {
 				return nil
 			}
-			hasCRC := c.checksumReads < maxChecksumReads
-			if c.checksumReads++; hasCRC {
-				h.CRC, hasCRC = store.ReadChecksum(disk, &b)
-			}
+			var hasCRC bool
+			h.CRC, hasCRC = c.checksumOf(&b, disk)
 			c.digestBatch(&h, hasCRC)
 			return nil
 		})

@@ -44,12 +44,14 @@ type Shared struct {
 
 	damagedFiles map[DamagedFile]bool // for the next call of DamagedFiles
 
-	doubts       map[wal.GroupID][]*Doubt
-	givenUp      map[*files][]offsetRange // also of closed logs, whose views may still be read
-	hasGivenUp   atomic.Bool              // givenUp is not empty
-	makesDigests atomic.Bool
-	digests      map[wal.GroupID]*digest.Digest
-	uncompared   map[wal.GroupID]bool
+	doubts        map[wal.GroupID][]*Doubt
+	givenUp       map[*files][]offsetRange // also of closed logs, whose views may still be read
+	hasGivenUp    atomic.Bool              // givenUp is not empty
+	makesDigests  atomic.Bool
+	digests       map[wal.GroupID]*digest.Digest
+	checksums     map[wal.GroupID][]notedChecksum
+	checksumCount int // of all groups
+	uncompared    map[wal.GroupID]bool
 }
 
 // NewShared returns the Shared of a shard.
@@ -58,6 +60,7 @@ func NewShared(store *sharedlog.Store) *Shared {
 		store: store, logs: map[wal.GroupID]*Log{}, pending: map[wal.GroupID]bool{},
 		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{}, doubts: map[wal.GroupID][]*Doubt{},
 		digests: map[wal.GroupID]*digest.Digest{}, uncompared: map[wal.GroupID]bool{},
+		checksums:     map[wal.GroupID][]notedChecksum{},
 		givenUp:       map[*files][]offsetRange{},
 		verifications: verifications{recent: map[readKey]recentRead{}}, indexLimit: defaultIndexLimit,
 	}

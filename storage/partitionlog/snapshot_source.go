@@ -43,7 +43,7 @@ func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 	if err := l.usable(); err != nil {
 		return nil, err
 	}
-	s := &SnapshotSource{view: l.View(), producers: l.producers.Clone(), limit: maxChunkBytes}
+	s := &SnapshotSource{log: l, view: l.View(), producers: l.producers.Clone(), limit: maxChunkBytes}
 	s.header = header{
 		topicID: l.config.TopicID, start: l.start, end: l.end, producersEnd: l.producersEnd, epochs: l.epochs,
 		purged: l.files.purge.purged(), remote: l.remote, evictTo: l.eviction.allowed,
@@ -74,6 +74,7 @@ func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 // SnapshotSource produces the chunks of a snapshot transfer: a header, the batches, and the producer table.
 // It is not safe for concurrent use.
 type SnapshotSource struct {
+	log       *Log
 	view      *View // nil once it is closed
 	header    header
 	producers *Producers
@@ -147,7 +148,7 @@ func (s *SnapshotSource) Close() {
 	if s.purge != nil {
 		s.purge.sources.Add(-1)
 	}
-	s.view, s.producers, s.table, s.purge = nil, nil, nil, nil
+	s.log, s.view, s.producers, s.table, s.purge = nil, nil, nil, nil, nil
 }
 
 // first returns the header chunk. If the log start lies inside the first batch, the transfer begins at the
@@ -192,11 +193,14 @@ func (s *SnapshotSource) batches() ([]byte, error) {
 		return nil, errPurged
 	}
 	fillFrom(body, s.want)
-	whole := 0
+	whole, mapped := 0, s.log.mappedForCopies()
 	for whole < len(body) {
 		h, ok := batch.PeekHeader(body[whole:])
 		if !ok || h.Size > len(body)-whole {
 			break
+		}
+		if h.IsFiller() && h.BaseOffset < mapped {
+			copy(body[whole:], batch.CompactedFiller(h.BaseOffset, h.LastOffset, h.LeaderEpoch))
 		}
 		whole += h.Size
 		s.next = h.NextOffset()
@@ -213,7 +217,11 @@ func (s *SnapshotSource) batches() ([]byte, error) {
 func fillFrom(data []byte, from protocol.Offset) {
 	h, ok := batch.PeekHeader(data)
 	if ok && h.IsFiller() && h.BaseOffset < from && h.LastOffset >= from {
-		copy(data, batch.Filler(from, h.LastOffset, h.LeaderEpoch))
+		filler := batch.Filler
+		if batch.ShowsCompaction(&h) {
+			filler = batch.CompactedFiller
+		}
+		copy(data, filler(from, h.LastOffset, h.LeaderEpoch))
 	}
 }
 

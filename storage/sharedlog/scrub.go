@@ -38,8 +38,14 @@ func (s *Store) Sequences() []uint32 {
 // Sequence returns the number of the batch's file.
 func (b *Batch) Sequence() uint32 { return b.file.sequence }
 
+// Place identifies the bytes of the batch in the store. It ascends with the file and the position in it.
+func (b *Batch) Place() uint64 { return uint64(b.file.sequence)<<32 | uint64(b.position) }
+
 // FileScrub verifies the batches of one file in the order of their positions. It holds no file between steps.
 type FileScrub struct {
+	// Verified gets each intact batch with its CRC. It may be nil.
+	Verified func(group wal.GroupID, b Batch, crc uint32)
+
 	store *Store
 	file  *file
 	runs  runHeap
@@ -211,6 +217,8 @@ func (c *FileScrub) Step(disk *scrubio.Disk, limit int64, report func(*DamagedEr
 		}
 		if err != nil { // A failed read may have overwritten the window.
 			w.from, w.to, w.ahead = 0, 0, 0
+		} else if c.Verified != nil {
+			c.Verified(r.group, b, w.crc)
 		}
 		if disk.IsDamage(err) && c.store.serves(r.group, &b) &&
 			report(&DamagedError{File: name, Group: r.group, Batch: b, Err: err}) {

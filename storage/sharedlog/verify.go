@@ -55,7 +55,8 @@ type window struct {
 	of       *file
 	file     vfs.File
 	from, to int64
-	ahead    int64 // a read also takes the bytes up to here
+	ahead    int64  // a read also takes the bytes up to here
+	crc      uint32 // of the last batch that was verified
 }
 
 // bytes returns size bytes at a position, which are at most spanBytes.
@@ -94,7 +95,7 @@ func (w *window) verify(b *Batch) error {
 		}
 		crc = crc32.Update(crc, castagnoli, data)
 	}
-	if crc != h.CRC {
+	if w.crc = crc; crc != h.CRC {
 		return fmt.Errorf("got CRC %08x, want %08x", crc, h.CRC)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/digest"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -53,7 +54,7 @@ func (a *actor) compare(c *kit.Context, local localReplica, kind int32) {
 	if own == nil {
 		return
 	}
-	r := request{Version: versionDigest, Topic: origin.TopicID, Partition: origin.Partition, Bytes: kind}
+	r := request{versionDigest, origin.TopicID, origin.Partition, protocol.Offset(local.group), kind}
 	a.ask(c, r, encodeDigest(*own), func(c *kit.Context, answers []answer) {
 		difference := a.findDifference(local, own, answers)
 		if difference != nil && differenceOf(local) == nil {
@@ -122,7 +123,8 @@ func differenceOf(local localReplica) *partitionlog.Doubt {
 // serveDigest takes the digest of another replica, and returns that of this one, or nothing.
 func (a *actor) serveDigest(c *kit.Context, r request, other []byte) ([]byte, error) {
 	replica := a.options.Table.LookupID(r.Topic, r.Partition)
-	if replica == nil || replica.View() == nil {
+	// A node that has yet to learn of a recovery has the former Raft group, with the records that were skipped.
+	if replica == nil || replica.View() == nil || protocol.Offset(replica.Group) != r.Offset {
 		return nil, errNotOpen
 	}
 	local := localReplica{partition.ShardOf(replica), replica.Group}

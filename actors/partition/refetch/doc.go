@@ -25,7 +25,8 @@
 //	        committed batches from the one that has the offset, at least one; the last may be incomplete
 //
 // Version 3 asks about a range with as many offsets as it has bytes, and the answer is a holding
-// (given_up.go). Version 4 is followed by a digest, and the answer is one or nothing (compare.go).
+// (given_up.go). Version 4 has the id of the Raft group as its offset, and is followed by a digest. The
+// answer is a digest or nothing (compare.go).
 //
 // A node of an earlier version refuses what it does not know, and counts as a replica without a copy.
 //
