@@ -1,6 +1,8 @@
 package share
 
 import (
+	"math"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/partition"
@@ -43,7 +45,9 @@ func summaryOf(index int32, got stateResult) kmsg.ReadShareGroupStateSummaryResp
 	one.Partition, one.ErrorCode, one.ErrorMessage, one.StartOffset = index, got.code, got.message, -1
 	if read, is := got.result.(partition.SharesRead); is && read.State != nil {
 		one.StateEpoch, one.LeaderEpoch = read.State.Epoch, int32(read.Epoch)
-		one.StartOffset, one.DeliveryCompleteCount = int64(read.State.Start), int32(read.State.Complete())
+		// Two skips of offsets overflow the count. With the highest value, the lag is still an upper bound.
+		one.DeliveryCompleteCount = int32(min(read.State.Complete(), math.MaxInt32))
+		one.StartOffset = int64(read.State.Start)
 	}
 	return one
 }
