@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
@@ -83,9 +82,7 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 	}
 }
 
-// prepareAppend assigns offsets to a batch. As in Kafka, a duplicate is answered with the offset and the
-// largest timestamp of the original, whatever the timestamp type. That answer waits until the original is
-// committed.
+// prepareAppend assigns offsets to a batch.
 func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 	if r.Epoch != 0 && r.Epoch != p.epoch {
 		return applier.Prepared{Err: group.ErrNotLeader{}}
@@ -95,14 +92,8 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 		return refuse(err)
 	}
 	original, err := p.producers.Check(b)
-	if original != nil && p.isOfAnotherProducer(b, original) {
-		return refuse(protocol.Errorf(protocol.OutOfOrderSequenceNumber,
-			"another producer with the id %d has used sequence %d", b.ProducerID(), b.BaseSequence()))
-	}
 	if original != nil {
-		return applier.Prepared{Wait: true, Answer: Appended{
-			BaseOffset: original.BaseOffset, AppendTime: original.Timestamp, LogStart: p.start, Duplicate: true,
-		}}
+		return p.answerDuplicate(b, original)
 	}
 	if err == nil && b.IsTransactional() {
 		err = p.admit(r)
@@ -143,14 +134,6 @@ func (p *Preparer) checkPlace(b batch.Batch) *protocol.Error {
 			"the batch belongs at offset %d, and the next one is %d", place, p.next)
 	}
 	return nil
-}
-
-// isOfAnotherProducer reports whether a batch only shares its producer id and sequences with an earlier one.
-// A copy may have producers from several clusters that counted their ids from 0: its source, another source,
-// and this cluster before its upgrade. A retry has the timestamp of the original, unless the broker sets it.
-func (p *Preparer) isOfAnotherProducer(b batch.Batch, original *partitionlog.BatchMeta) bool {
-	return p.baseTerm > 0 && b.ProducerID() < image.MinRangedProducerID &&
-		b.TimestampType() == batch.CreateTime && b.MaxTimestamp() != original.Timestamp
 }
 
 // refuse rejects a request that conflicts with the leader's state, once a quorum has confirmed the leader.

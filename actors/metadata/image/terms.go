@@ -1,5 +1,7 @@
 package image
 
+import "slices"
+
 // A leader epoch is a Raft term. Clients remember epochs for longer than a Raft group lives, and accept no
 // leader whose epoch is below one that they have seen (KIP-320). So a group that continues another log starts
 // far above the epochs of that log. This holds after an unclean recovery, and for a copy: a topic that an
@@ -58,6 +60,18 @@ func (i *Image) BaseTermAbove(epoch uint64) uint64 {
 // original, or as high as they can be.
 func (t *Topic) ClearsEpoch(epoch uint64) bool {
 	return t.Partitions[0].BaseTerm >= min(epoch+termsPerGroup+CopyGap, maxBaseTerm)
+}
+
+// WithoutFreshEpochs returns the names of the topics, sorted, whose leader epochs could not be raised above
+// those of the log that they continue.
+func WithoutFreshEpochs(i *Image) (names []string) {
+	for topic := range i.Topics() {
+		if topic.Partitions[0].BaseTerm >= maxBaseTerm {
+			names = append(names, topic.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // HasDeletedCopy reports whether a topic that was created as a copy has ever been deleted.

@@ -388,7 +388,11 @@ func TestRecordsComeBackWithoutAnyBackupAndWithAGap(t *testing.T) {
 
 		next := start(t, old.bucket, 1)
 		next.fails(&Restore{From: old.bucket, Yes: true}, "no backup can be read; --backup none")
-		has(t, result[jobs.Report](next, &Restore{From: old.bucket, Backup: "none", Yes: true}), "orders", 0, "0 to 30 without 10-19")
+		restored := result[jobs.Report](next, &Restore{From: old.bucket, Backup: "none", Yes: true})
+		has(t, restored, "orders", 0, "0 to 30 without 10-19")
+		if notes := strings.Join(restored.Notes, " "); !strings.Contains(notes, "highest schema id is unknown") {
+			t.Errorf("got the notes %q, want one on schema ids", notes)
+		}
 		next.write("orders", 0, 30, 31)
 		next.reads("orders", 0, 0, 31, jobs.Range{Start: 10, End: 20})
 	})

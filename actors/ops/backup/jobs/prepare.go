@@ -157,7 +157,8 @@ func (r *restore) choose(ctx context.Context, wanted string, p *planner) ([]erro
 			None, skipped[0])
 	case m == nil:
 		r.note("No backup is used: only tiered topics come back, and no configs, users, ACLs, quotas or " +
-			"positions of groups.")
+			"positions of groups. The highest schema id is unknown too: if you have imported ids above 10,000,000, " +
+			"import the highest again before you register a schema.")
 		return nil, nil
 	}
 	for _, problem := range skipped {

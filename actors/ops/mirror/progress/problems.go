@@ -57,8 +57,13 @@ func (b *Board) Problems() (problems []Problem) {
 	return problems
 }
 
-// Warnings names the topics that a standby cluster has made read-only, since their producers only wait.
-func Warnings(i *image.Image) []string {
+// Warnings names the topics that a standby cluster has made read-only, since their producers only wait, and
+// the copies whose consumers cannot notice a truncation.
+func Warnings(i *image.Image) (warnings []string) {
+	if names := image.WithoutFreshEpochs(i); len(names) > 0 {
+		warnings = append(warnings, "the leader epochs of "+api.Few(names)+" have reached their limit, so "+
+			"consumers do not notice a restore or an import; restart them after one, and check their offsets")
+	}
 	var sealed []string
 	for topic := range i.Topics() {
 		if topic.Copy.Is(image.Sealed) {
@@ -66,10 +71,10 @@ func Warnings(i *image.Image) []string {
 		}
 	}
 	if slices.Sort(sealed); len(sealed) == 0 {
-		return nil
+		return warnings
 	}
-	return []string{"a standby cluster takes over " + api.Few(sealed) + ", so producers cannot write here; " +
-		"once it has, run chronik-server mirror reverse"}
+	return append(warnings, "a standby cluster takes over "+api.Few(sealed)+", so producers cannot write here; "+
+		"once it has, run chronik-server mirror reverse")
 }
 
 // tally counts the partitions that share a problem, and remembers the first.
