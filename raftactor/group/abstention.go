@@ -52,6 +52,14 @@ func Salvaged(found wal.InspectedGroup) (state wal.State, replicated bool) {
 	return state, true
 }
 
+// Joined is Salvaged for a replica whose log shows no other member, although others are known to have joined.
+// That proves a lost entry, so it continues alone only once an operator has given that entry up.
+func Joined(found wal.InspectedGroup) wal.State {
+	state, r := remnantOf(found)
+	r.floor.index = max(r.floor.index, endOf(state).index+1)
+	return r.storedWith(state)
+}
+
 // Forgotten returns the state of an initial voter that has lost all of its log, and remembers a term.
 func Forgotten(group wal.GroupID, voters []uint64, term uint64) (wal.State, error) {
 	first, err := bootstrap(group, voters)
@@ -67,14 +75,25 @@ func hasOtherMembers(s wal.State) bool {
 	if _, r := splitRemnant(s); r != nil {
 		return true
 	}
+	conf, err := latestConf(s)
+	return err != nil || len(conf.GetVoters()) != 1 || isChanging(conf)
+}
+
+// latestConf returns the membership after all entries of a state.
+func latestConf(s wal.State) (*raftpb.ConfState, error) {
 	conf := new(raftpb.ConfState)
 	err := proto.Unmarshal(s.Checkpoint.ConfState, conf)
 	for _, e := range s.Entries {
-		if kind := raftpb.EntryType(e.Type); err == nil && kind != raftpb.EntryNormal {
+		if kind := raftpb.EntryType(e.Type); err == nil && kind != raftpb.EntryNormal && e.Type < typeHole {
 			conf, err = confAfter(conf, &raftpb.Entry{Index: new(e.Index), Type: kind.Enum(), Data: e.Data})
 		}
 	}
-	return err != nil || len(conf.GetVoters()) != 1 || len(conf.GetVotersOutgoing())+len(conf.GetLearners()) > 0
+	return conf, err
+}
+
+// isChanging reports whether the next entry may give a group other voters.
+func isChanging(conf *raftpb.ConfState) bool {
+	return len(conf.GetVotersOutgoing())+len(conf.GetLearners()) > 0
 }
 
 // abstaining returns the hard state of a replica that remembers nothing after a term.
@@ -230,7 +249,7 @@ func (c *Core) supports(end logEnd) bool {
 // mayHaveLostMember reports whether the lost end of the log may have added an assigned replica, which has
 // then shown nothing. PlanRecovery asks that one too.
 func (c *Core) mayHaveLostMember() bool {
-	if r := c.remnant(); !c.defersLoss || r == nil || r.flags&flagOpenEnded == 0 {
+	if r := c.remnant(); !c.defersLoss || r == nil || !r.exceeds(c.end()) {
 		return false
 	}
 	state, err := c.ReplicaState()

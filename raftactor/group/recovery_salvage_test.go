@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -223,6 +226,20 @@ func TestAPermissionToGiveUpIsNotUsedBesideAnIntactReplica(t *testing.T) {
 	c.losePower(r)
 	if c.recover(); !whole || c.recoveries > 0 {
 		t.Errorf("got whole %t and %d new groups", whole, c.recoveries)
+	}
+}
+
+// A learner may have been promoted in the lost entries, and have committed the later ones without one voter.
+func TestTheLostEntriesOfALearnerOfTwoVotersMayHaveItsLastTerm(t *testing.T) {
+	for wantTerm, learners := range map[uint64][]uint64{2: nil, 3: {3}} {
+		conf, _ := proto.Marshal(&raftpb.ConfState{Voters: []uint64{1, 2}, Learners: learners})
+		_, r := remnantOf(wal.InspectedGroup{
+			State: wal.State{Hard: wal.HardState{Term: 3}, Checkpoint: wal.Checkpoint{Term: 2, Index: 50, ConfState: conf}},
+			Last:  60, Consistent: 50, EndKnown: true, Holes: []wal.Hole{{First: 51, Last: 60}},
+		})
+		if want := (logEnd{wantTerm, 60}); r.floor != want {
+			t.Errorf("learners %v: got the floor %v, want %v", learners, r.floor, want)
+		}
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -197,11 +196,13 @@ func splitDamaged(found *wal.InspectedGroup) (wal.State, *remnant) {
 
 // mayHaveLostLastTerm reports whether the last entry is lost and must be taken for one of the current term.
 // Otherwise the stale entries of a former leader could pass for the lost ones. Of two voters, neither has a
-// stale entry at a committed index.
+// stale entry at a committed index, unless the lost entries have promoted a third.
 func mayHaveLostLastTerm(found wal.InspectedGroup) bool {
-	conf, n := new(raftpb.ConfState), len(found.Holes)
-	if n == 0 || found.Holes[n-1].Last != found.Last ||
-		proto.Unmarshal(found.Checkpoint.ConfState, conf) == nil && len(conf.GetVoters()) == 2 {
+	n := len(found.Holes)
+	if n == 0 || found.Holes[n-1].Last != found.Last {
+		return false
+	}
+	if conf, err := latestConf(found.State); err == nil && len(conf.GetVoters()) == 2 && !isChanging(conf) {
 		return false
 	}
 	return !slices.ContainsFunc(found.Holes[n-1].Remains, func(e wal.Entry) bool {
