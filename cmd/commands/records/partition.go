@@ -30,6 +30,8 @@ type source struct {
 	note  func(format string, values ...any) // It prints a remark, and may be nil.
 	mu    sync.Mutex
 	noted []string // The formats that noteDelay has printed.
+
+	lost error // The command fails with it, once it has read all the rest.
 }
 
 // noteDelay tells the user why the read makes no progress, once for each format. Any goroutine may call it.
@@ -44,6 +46,15 @@ func (s *source) noteDelay(format string, values ...any) {
 
 func (s *source) noteRetry(partition string, err error) {
 	s.noteDelay("cannot read %s, retrying for %s: %v", partition, retryTimeout, withHint(err))
+}
+
+// noteLoss tells the user that a partition no longer has records which the consumer has passed.
+func (s *source) noteLoss(loss *kgo.ErrDataLoss) {
+	s.lost = errors.New("the cluster has lost records that were read before; the others are printed")
+	if s.note != nil {
+		s.note("warning: %s-%d has lost the records from offset %d to %d, and is read on after them",
+			loss.Topic, loss.Partition, loss.ResetTo, loss.ConsumedTo-1)
+	}
 }
 
 // watchOffsets reports a long wait for offsets until the timer is stopped. The client retries their errors.

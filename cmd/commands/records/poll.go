@@ -40,8 +40,10 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 	})
 	retried := false
 	for _, problem := range fetched.Errors() {
-		switch {
+		switch loss, isLoss := errors.AsType[*kgo.ErrDataLoss](problem.Err); {
 		case waiting.Err() != nil && errors.Is(problem.Err, waiting.Err()), rejoins(problem.Err):
+		case isLoss: // The consumer goes on where the records are lost. A group that stopped would never advance.
+			p.source.noteLoss(loss)
 		case !kerr.IsRetriable(problem.Err):
 			return nil, problem.Err
 		case p.persists(problem):

@@ -97,7 +97,7 @@ func (r *Read) Run(s *session.Session) error {
 	if r.Follow && s.Context.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // Ctrl-C is the way to end it
 	}
-	return errors.Join(err, out.flush(), out.decoder.finish())
+	return errors.Join(err, out.flush(), out.decoder.finish(), source.lost)
 }
 
 // applyAliases translates the flags that are spelled as in Kafka's console consumer.
