@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 	"path"
+	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -19,6 +20,16 @@ func LostOwner(fsys vfs.FS, home string, disks []string) (owner string) {
 		}
 	}
 	return ""
+}
+
+// BareDisks returns the disks without a shard, if another one shows that this directory has the place of a
+// lost one. They may be the mount points of further disks of that one, so no shard is created there.
+func (d *Dir) BareDisks(disks []string) []string {
+	if len(disks) == 0 || d.ClusterID() != "" || LostOwner(d.fsys, d.path, disks) == "" {
+		return nil
+	}
+	hasShard := func(disk string) bool { return Property(d.fsys, disk, keyShardOf) != "" }
+	return slices.DeleteFunc(slices.Clone(disks), hasShard)
 }
 
 // Inherit makes a new data directory the successor of a lost one, as a cluster of its own. The disks with its

@@ -42,6 +42,7 @@ type Layout struct {
 	disks    []string
 	perDisk  int
 	recorded datadir.Shards
+	bare     []string // see datadir.Dir.BareDisks
 
 	conditions map[string]*Condition // of the disks
 	failed     map[int]Shard         // by their numbers; see FailAlone
@@ -52,6 +53,7 @@ func NewLayout(home *datadir.Dir, disks []string, perDisk int) (*Layout, error) 
 	recorded, err := home.Shards()
 	maps.DeleteFunc(recorded, home.IsGone)
 	l := &Layout{home: home, disks: disks, perDisk: max(perDisk, 1), recorded: recorded, failed: map[int]Shard{}}
+	l.bare = home.BareDisks(disks)
 	l.conditions = make(map[string]*Condition, len(disks))
 	for _, disk := range disks {
 		l.conditions[disk] = &Condition{disk: disk}
@@ -92,7 +94,7 @@ func (l *Layout) Parent(site Site) datadir.Parent {
 // path, any other path may be its new mount point, and counts as used.
 func (l *Layout) Disks() (sites []Site) {
 	for _, disk := range l.disks {
-		site := Site{Disk: disk, Condition: l.conditions[disk]}
+		site := Site{Disk: disk, Used: slices.Contains(l.bare, disk), Condition: l.conditions[disk]}
 		for _, record := range l.recorded {
 			moved := len(record.Replicas) > 0 && record.First != l.home.Owner() && l.conditions[record.Disk] == nil
 			site.Used = site.Used || moved || record.Disk == disk && record.Number == 0

@@ -118,6 +118,20 @@ func TestSalvageContinuesAnOlderDataDirectoryWithTheNewerDisks(t *testing.T) {
 	})
 }
 
+func TestAStartWithoutTheDataDirectoryWritesToNoBareMountPoint(t *testing.T) {
+	afterMoves(t, (*testcluster.Node).Stop, func(t *testing.T, c *cluster, n *testcluster.Node, _ *vfs.Mem) {
+		damage.Remove(n.Disk, "/disk1")
+		damage.Remove(n.Disk, "/disk2")
+		c.must(n.Disk.MkdirAll("/disk2"))
+		if err := n.Start(); err == nil || !strings.Contains(err.Error(), "storage salvage") {
+			t.Fatalf("got %v, want a refusal that names the salvage", err)
+		}
+		if names, err := n.Disk.List("/disk2"); err != nil || len(names) > 0 {
+			t.Errorf("the mount point has %v (%v)", names, err)
+		}
+	})
+}
+
 func TestSalvageKeepsTheOtherDisksOfANodeThatHasLostItsDataDirectory(t *testing.T) {
 	afterMoves(t, (*testcluster.Node).Stop, func(t *testing.T, c *cluster, n *testcluster.Node, _ *vfs.Mem) {
 		damage.Remove(n.Disk, "/disk1")
