@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
 
 // reportLosses hands the reports that wait in the data directory to the metadata, and returns whether that
-// has stored them all. The status lists them meanwhile. The image must have caught up.
+// has stored them all, or cannot before an upgrade. The status lists them meanwhile. The image must have
+// caught up.
 func (a *Actor) reportLosses(c *kit.Context) (areStored bool) {
 	dir, areStored := a.node.storage.Dir, true
 	for _, text := range dir.Losses() {
@@ -22,7 +24,7 @@ func (a *Actor) reportLosses(c *kit.Context) (areStored bool) {
 			c.Log().Warn().Err(err).Msg("cannot note that a report of loss is stored; retrying")
 		}
 	}
-	return areStored
+	return areStored || !a.node.current.Image().Reads(image.PolicyFormat)
 }
 
 // checkCopy adopts a copied data directory once the other nodes have had their say. The image must have

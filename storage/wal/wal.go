@@ -142,7 +142,7 @@ func (w *WAL) SyncProof() error {
 	if err := w.ProveDurable(); err != nil {
 		return err
 	}
-	if err := w.current.handle.Sync(); err != nil {
+	if err := w.current.handle.Sync(); err != nil && !vfs.IsNoSpace(err) { // Only the proof can be lost.
 		return w.fail(fmt.Errorf("sync %s: %w", w.current.path, err))
 	}
 	return nil
