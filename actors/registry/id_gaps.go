@@ -51,7 +51,8 @@ func (a *Actor) refreshGaps() {
 
 // lossCauses names the events after which the topic may lack records. Restores and imports name their own.
 func (a *Actor) lossCauses() (causes []string) {
-	if len(a.partition.Former) > 0 {
+	// A topic that was created after a loss of metadata may replace one whose creation is lost.
+	if len(a.partition.Former) > 0 || image.FollowsLoss(a.image, a.partition.Group) {
 		causes = append(causes, fmt.Sprint("recovery:", a.partition.Group))
 	}
 	if accepted := acceptedOrigin(a.topic); accepted != "" {

@@ -168,7 +168,11 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 		return nil, err
 	}
 	p.addWitnesses(tail, partitions)
-	return &metadatapb.Command{Kind: &metadatapb.Command_CreatePartitions{
+	command := &metadatapb.Command{Kind: &metadatapb.Command_CreatePartitions{
 		CreatePartitions: &metadatapb.CreatePartitions{Id: topic.ID[:], From: current, Partitions: partitions},
-	}}, nil
+	}}
+	if image.MayHaveLostPartitions(tail, topic) && tail.Reads(image.SalvageFormat) {
+		command.Format = image.SalvageFormat
+	}
+	return command, nil
 }

@@ -158,7 +158,10 @@ func (i *Image) allocateProducerIDs(c *metadatapb.AllocateProducerIds) (Event, e
 	}
 	first := i.nextProducerID
 	i.nextProducerID += count
-	i.nextGroup += wal.GroupID(c.GetSkippedGroups())
+	if count := c.GetSkippedGroups(); count > 0 {
+		i.groupSkips = append(slices.Clip(i.groupSkips), uint64(i.nextGroup))
+		i.nextGroup += wal.GroupID(count)
+	}
 	return ProducerIDsAllocated{Broker: c.GetBroker(), First: first, Count: count}, nil
 }
 

@@ -71,6 +71,11 @@ func (i *Image) createPartitions(c *metadatapb.CreatePartitions) (Event, error) 
 	if changed.Partitions, err = i.appendPartitions(topic.Partitions, c.GetPartitions()); err != nil {
 		return nil, err
 	}
+	if i.format >= SalvageFormat && MayHaveLostPartitions(i, topic) {
+		if err := i.skipLostPartitions(topic, changed.Partitions[c.GetFrom():]); err != nil {
+			return nil, err
+		}
+	}
 	i.putTopic(&changed)
 	return PartitionsCreated{Topic: &changed, From: c.GetFrom()}, nil
 }

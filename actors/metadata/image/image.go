@@ -43,7 +43,8 @@ type Image struct {
 	tokens         users.Tokens
 	nextGroup      wal.GroupID
 	nextProducerID int64
-	deletedTerm    uint64 // the highest FirstTerm of the copies that were deleted
+	deletedTerm    uint64   // the highest FirstTerm of the copies that were deleted
+	groupSkips     []uint64 // see lost_commands.go
 
 	format           int32 // see Format
 	automaticMoves   AutomaticMoves

@@ -27,7 +27,7 @@ const UncleanReason = 255
 
 const (
 	maxLosses         = 100
-	maxLostPartitions = 20        // that one sentence of a report names
+	maxLostPartitions = 20        // that one sentence of a report names with their topic
 	lossesOmitted     = "omitted" // the config that counts the reports beyond maxLosses
 )
 
@@ -86,7 +86,7 @@ func (i *Image) alterLosses(set map[string]string) {
 
 // reportUnclean adds one report for the unclean recoveries of a command, if it has any.
 func (i *Image) reportUnclean(topic string, c *metadatapb.ReassignPartitions) {
-	byOutcome, occasion := map[string][]string{}, "in the forced removal of a node, "
+	byOutcome, occasion := map[string][]int32{}, "in the forced removal of a node, "
 	for _, p := range c.GetPartitions() {
 		if p.GetReason() != UncleanReason || !p.GetSuccession().GetFound() {
 			continue
@@ -106,17 +106,32 @@ func (i *Image) reportUnclean(topic string, c *metadatapb.ReassignPartitions) {
 				outcome += ", whose offsets are skipped"
 			}
 		}
-		byOutcome[outcome] = append(byOutcome[outcome], fmt.Sprintf("%s-%d", topic, p.GetPartition()))
+		byOutcome[outcome] = append(byOutcome[outcome], p.GetPartition())
 	}
 	var clauses []string
 	for _, outcome := range slices.Sorted(maps.Keys(byOutcome)) {
-		names := byOutcome[outcome]
-		if more := len(names) - maxLostPartitions; more > 0 {
-			names, outcome = names[:maxLostPartitions], fmt.Sprintf("and %d more %s", more, outcome)
-		}
-		clauses = append(clauses, strings.Join(names, ", ")+" "+outcome)
+		clauses = append(clauses, i.namePartitions(topic, byOutcome[outcome])+" "+outcome)
 	}
 	if len(clauses) > 0 {
 		i.alterLosses(Configs{LossReport: occasion + strings.Join(clauses, ", and ")})
 	}
+}
+
+// namePartitions gives only the numbers of those beyond maxLostPartitions. Earlier formats just count them.
+func (i *Image) namePartitions(topic string, partitions []int32) string {
+	var names, numbers []string
+	for at, partition := range partitions {
+		if at < maxLostPartitions {
+			names = append(names, fmt.Sprintf("%s-%d", topic, partition))
+		} else {
+			numbers = append(numbers, fmt.Sprint(partition))
+		}
+	}
+	text := strings.Join(names, ", ")
+	if len(numbers) > 0 {
+		if text += fmt.Sprintf(" and %d more", len(numbers)); i.format >= SalvageFormat {
+			text += " (" + strings.Join(numbers, ", ") + ")"
+		}
+	}
+	return text
 }

@@ -20,6 +20,7 @@ func (i *Image) Snapshot() *metadatapb.Snapshot {
 		NextGroup:      uint64(i.nextGroup),
 		NextProducerId: i.nextProducerID,
 		DeletedTerm:    i.deletedTerm,
+		GroupSkips:     slices.Clone(i.groupSkips),
 		DefaultConfigs: configsTo(i.defaults),
 		Topics:         make([]*metadatapb.Topic, 0, i.TopicCount()),
 
@@ -72,7 +73,7 @@ func FromSnapshot(s *metadatapb.Snapshot) (*Image, error) {
 	i := New()
 	i.clusterID = s.GetClusterId()
 	i.version = s.GetVersion()
-	i.nextGroup = wal.GroupID(s.GetNextGroup())
+	i.nextGroup, i.groupSkips = wal.GroupID(s.GetNextGroup()), slices.Clone(s.GetGroupSkips())
 	i.nextProducerID, i.deletedTerm = s.GetNextProducerId(), s.GetDeletedTerm()
 	i.defaults = configsFrom(s.GetDefaultConfigs())
 	i.secret = s.GetSecret()

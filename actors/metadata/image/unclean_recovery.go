@@ -23,16 +23,6 @@ import (
 // SalvageFormat is the first metadata format with Partition.Skips: see features.Format.
 const SalvageFormat = 12
 
-const (
-	// SkippedGroups is more than the ids of Raft groups that lost commands can plausibly have given out. The
-	// metadata skips so many when it continues after a loss.
-	SkippedGroups = 1 << 20
-	// forgottenGroups is more than the recoveries of one partition that those commands can plausibly hold.
-	forgottenGroups = 3
-	// maxCountedLosses keeps the forgotten groups of one recovery far below maxFormer.
-	maxCountedLosses = 16
-)
-
 // maxSeeds bounds the seed replicas. With two, an election needs both votes. With more, a quorum could
 // elect a seed whose log is behind another seed's.
 const maxSeeds = 2
@@ -52,7 +42,7 @@ func (i *Image) reconfigured(p Partition, c *metadatapb.Reassignment) (Partition
 	}
 	if s.GetFound() {
 		if s.GetSkips() || s.GetSalvaged() {
-			p.Former = slices.Concat(i.takeForgottenGroups(p), p.Former)
+			p.Former = slices.Concat(i.takeForgottenGroups(p.Group), p.Former)
 		}
 		next, err := i.withNewGroup(p, BrokersOf(seeds), c.GetBrokers())
 		next.Skips = s.GetSkips()
@@ -71,20 +61,6 @@ func (i *Image) reconfigured(p Partition, c *metadatapb.Reassignment) (Partition
 		return p, err
 	}
 	return p, nil
-}
-
-// takeForgottenGroups returns unused ids that stand for the groups which a partition may have had in lost
-// commands. The terms and the offsets of a new group rise with the number of its former groups.
-//
-// For example, a recovery makes a partition continue at offset 2^30. Then a majority loses that command, and
-// the replica loses its new records. The next recovery starts from the same image and the same log, and would
-// give out offset 2^30 again. But the ids of groups show that the metadata has had a loss in between.
-func (i *Image) takeForgottenGroups(p Partition) (groups []wal.GroupID) {
-	losses := min(i.nextGroup/SkippedGroups-p.Group/SkippedGroups, maxCountedLosses)
-	for range losses * forgottenGroups {
-		groups = append(groups, i.takeGroup())
-	}
-	return groups
 }
 
 // withNewGroup returns p with a new Raft group that is seeded by the logs on the brokers in begin, and is

@@ -2,6 +2,7 @@ package image_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -47,12 +48,33 @@ func TestARecoveryPassesOverThoseThatLostMetadataMayHaveHad(t *testing.T) {
 	}
 	skip := &metadatapb.AllocateProducerIds{Count: 1, SkippedGroups: image.SkippedGroups}
 	kept, _ = apply(t, kept, &metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}})
+	kept = restored(t, encoded(t, kept.Snapshot()))
+	if image.IsUnknownGroup(kept, forgotten.Former[1]) || !image.IsUnknownGroup(kept, forgotten.Group) {
+		t.Error("want only the groups of the lost commands to be unknown, so that their tiered segments stay")
+	}
 	kept, next := recovered(kept)
 	if next.FirstTerm() <= forgotten.FirstTerm() || image.GroupsAfter(next, 1) <= image.GroupsAfter(forgotten, 1) {
 		t.Errorf("got %+v, which is not beyond %+v", next, forgotten)
 	}
 	if _, later := recovered(kept); image.GroupsAfter(later, next.FirstTerm()) != 1 {
 		t.Errorf("the loss counts again in %+v", later)
+	}
+}
+
+func TestAReportNamesAllPartitions(t *testing.T) {
+	i, _ := apply(t, cluster(t, 1), create("a", topicID(1), nil, slices.Repeat([][]int32{{1}}, 22)...))
+	lost := &metadatapb.ReassignPartitions{Id: reassign(topicID(1), nil).GetReassignPartitions().GetId()}
+	for _, p := range i.Topic("a").Partitions {
+		lost.Partitions = append(lost.Partitions, &metadatapb.Reassignment{
+			Partition: p.Index, Brokers: []int32{1}, Reason: image.UncleanReason,
+			Succession: &metadatapb.Succession{Group: uint64(p.Group), Found: true, Skips: true},
+		})
+	}
+	i, _ = apply(t, i, &metadatapb.Command{
+		Format: image.SalvageFormat, Kind: &metadatapb.Command_ReassignPartitions{ReassignPartitions: lost},
+	})
+	if got, _ := image.Losses(i); len(got) != 1 || !strings.HasSuffix(got[0].Text, "a-19 and 2 more (20, 21) lost all records") {
+		t.Errorf("got %v", got)
 	}
 }
 

@@ -2766,6 +2766,7 @@ type Snapshot struct {
 	Balancing        uint32                 `protobuf:"varint,23,opt,name=balancing,proto3" json:"balancing,omitempty"`
 	PlacementVersion uint64                 `protobuf:"varint,24,opt,name=placement_version,json=placementVersion,proto3" json:"placement_version,omitempty"` // image version of the last AlterPlacement
 	DeletedTerm      uint64                 `protobuf:"varint,25,opt,name=deleted_term,json=deletedTerm,proto3" json:"deleted_term,omitempty"`                // the highest first term of the copies that were deleted; since format 10
+	GroupSkips       []uint64               `protobuf:"varint,26,rep,packed,name=group_skips,json=groupSkips,proto3" json:"group_skips,omitempty"`            // the first id of each range of groups that a loss has skipped; since format 12
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2973,6 +2974,13 @@ func (x *Snapshot) GetDeletedTerm() uint64 {
 		return x.DeletedTerm
 	}
 	return 0
+}
+
+func (x *Snapshot) GetGroupSkips() []uint64 {
+	if x != nil {
+		return x.GroupSkips
+	}
+	return nil
 }
 
 // Broker is a registered broker.
@@ -3888,7 +3896,7 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\bExpected\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04raft\x18\x02 \x01(\tR\x04raft\x12\x14\n" +
-	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\xbb\t\n" +
+	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\xdc\t\n" +
 	"\bSnapshot\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x18\n" +
@@ -3917,7 +3925,9 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\x0fautomatic_moves\x18\x16 \x01(\rR\x0eautomaticMoves\x12\x1c\n" +
 	"\tbalancing\x18\x17 \x01(\rR\tbalancing\x12+\n" +
 	"\x11placement_version\x18\x18 \x01(\x04R\x10placementVersion\x12!\n" +
-	"\fdeleted_term\x18\x19 \x01(\x04R\vdeletedTerm\"\xe0\x02\n" +
+	"\fdeleted_term\x18\x19 \x01(\x04R\vdeletedTerm\x12\x1f\n" +
+	"\vgroup_skips\x18\x1a \x03(\x04R\n" +
+	"groupSkips\"\xe0\x02\n" +
 	"\x06Broker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12 \n" +

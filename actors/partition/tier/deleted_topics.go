@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // deletedTopics is the state of the cleanup of topic folders whose topic the cluster does not have.
@@ -143,8 +144,8 @@ func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
 }
 
 // isForgotten reports whether the metadata never had a topic whose objects this cluster wrote or adopted. The
-// ids of Raft groups are given out in order and only once, so the groups of a deleted topic are below the
-// next id, and no other topic has them.
+// ids of Raft groups are given out in order and only once, so the metadata has given out those of a deleted
+// topic, and no other topic has them.
 func isForgotten(current *image.Image, ownership archive.Ownership, partitions []*archive.Inventory) bool {
 	groups := map[uint32]bool{}
 	for _, inventory := range partitions {
@@ -158,7 +159,7 @@ func isForgotten(current *image.Image, ownership archive.Ownership, partitions [
 		}
 	}
 	for group := range groups {
-		if group >= uint32(current.NextGroup()) {
+		if image.IsUnknownGroup(current, wal.GroupID(group)) {
 			return true
 		}
 	}

@@ -81,16 +81,15 @@ func TestGivingUpARecentBatchNamesOnlyThatBatch(t *testing.T) {
 	}
 }
 
-func TestANodeThatHasLostTheJoinOfOthersNeedsADecision(t *testing.T) {
+func TestANodeThatHasLostTheJoinOfOthersContinuesAloneByADecision(t *testing.T) {
 	n := newNode(false, "a")
 	check(n.stopped.Dir.SetAddresses(datadir.Addresses{Version: 9, Nodes: map[int32]string{2: "second:9093"}}))
 	n.deny("anybody") // A lost command may have been any.
 	n.produce("a", 2)
 	n.stop()
 	n.spoil("User:anybody", 1)
-	before := n.files()
-	_, err := Salvage(t.Context(), n.Options)
-	expect(t, "refused", errors.Is(err, errMayBeMember) && maps.Equal(before, n.files()), "true")
+	report := must(Verify(t.Context(), n.Options))
+	expect(t, "waits", strings.Contains(fmt.Sprint(report.Notes), "gets it from them") && !report.Has(Lost), "true")
 	n.GiveUp = []string{"meta"}
 	n.salvage(t)
 	expect(t, "records", len(n.read("a")), "4")

@@ -1,7 +1,6 @@
 package salvage
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"path"
@@ -22,14 +21,7 @@ import (
 const (
 	skippedProducerIDs = metadata.SkippedProducerIDs
 	skippedVersions    = 1 << 20
-	skippedGroups      = image.SkippedGroups
 )
-
-// A node that continued alone would be a second cluster with the same id.
-var errMayBeMember = errors.New("this node has known other nodes, and has lost the metadata in which they " +
-	"joined: if they have a quorum, move its data directory aside, set join to one of them, and start it as " +
-	"on a new disk, which lacks the partitions that only this node had; if they are gone for good, salvage " +
-	"it with --give-up " + metadataName)
 
 func (p *plan) metadataDir() string { return path.Join(p.Dir, "metadata") }
 
@@ -45,8 +37,11 @@ func (p *plan) readMetadata() (err error) {
 	state, replicated := group.Salvaged(g)
 	p.member = replicated &&
 		(len(g.Checkpoint.ConfState) > 0 || len(dir.Others()) > 0 || len(dir.InitialVoters()) > 1)
-	if p.mayBeMember = !p.member && incomplete(g) && len(dir.Others()) > 0; p.mayBeMember {
-		p.note("%v", errMayBeMember)
+	// A node that has lost the entries in which others joined would be a second cluster if it continued alone.
+	if !p.member && incomplete(g) && len(dir.Others()) > 0 && !slices.Contains(p.GiveUp, metadataName) {
+		p.member, state = true, group.Joined(g)
+		p.note("this node has lost the metadata in which the other nodes joined, and gets it from them; if they "+
+			"are gone for good, salvage with --give-up %s instead", metadataName)
 	}
 	p.stored, err = metadata.ReadStoredImage(p.view, p.metadataDir(), g.Checkpoint.Machine, incomplete(g))
 	if err != nil {

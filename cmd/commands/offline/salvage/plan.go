@@ -30,7 +30,6 @@ type whole struct {
 
 	image        *image.Image
 	member       bool // other nodes have the metadata too
-	mayBeMember  bool // it has known other nodes, but its damaged metadata does not
 	rebuilt      bool // image replaces the stored metadata
 	lostSchemas  bool // the only node loses records of the schema registry
 	stored       metadata.StoredImage

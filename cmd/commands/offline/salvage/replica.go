@@ -86,7 +86,7 @@ func (w *whole) examineReplicas(ctx context.Context) error {
 	}
 	for _, name := range w.home().GiveUp {
 		if name == metadataName && !w.member {
-			continue // See errHomeLost and errMayBeMember.
+			continue // See errHomeLost and readMetadata.
 		}
 		if name == metadataName && w.member && !w.stored.Lost {
 			w.home().giveUpMetadata(w.home().group(image.MetadataGroup))

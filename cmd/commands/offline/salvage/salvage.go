@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"slices"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -131,9 +130,6 @@ func (o *Options) run(ctx context.Context) (_ Report, changed []Options, err err
 	report, plans := w.summary(), w.inCommitOrder()
 	if !report.NeedsSalvage {
 		return report, nil, nil
-	}
-	if w.mayBeMember && !slices.Contains(o.GiveUp, metadataName) {
-		return report, nil, errMayBeMember
 	}
 	if report.AccessLost && !o.AcceptLostAccess {
 		return report, nil, ErrAccessLost

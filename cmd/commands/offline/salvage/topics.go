@@ -58,11 +58,13 @@ func (r *metadataReplay) restoreTopics() (err error) {
 	if err := t.survey(); err != nil {
 		return err
 	}
-	t.snapshot.NextGroup = max(t.snapshot.NextGroup, uint64(t.highest)) + skippedGroups
+	t.snapshot.NextGroup = max(t.snapshot.NextGroup, uint64(t.highest)+1)
+	t.skipGroups()
 	t.renumber()
 	t.addKnown()
 	t.addUnnamed()
 	t.keepTiered()
+	t.skipGroups() // All of these topics may have had more partitions.
 	if r.image, err = image.FromSnapshot(t.snapshot); err != nil {
 		return err
 	}
@@ -70,6 +72,13 @@ func (r *metadataReplay) restoreTopics() (err error) {
 		r.image, _ = r.image.Apply(command)
 	}
 	return nil
+}
+
+// skipGroups notes a loss after all groups so far; see image.SkippedGroups.
+func (t *topicRestore) skipGroups() {
+	s := t.snapshot
+	s.GroupSkips, s.Format = append(s.GroupSkips, s.NextGroup), max(s.Format, image.SalvageFormat)
+	s.NextGroup += image.SkippedGroups
 }
 
 // survey fills known and unnamed.
