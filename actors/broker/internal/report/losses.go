@@ -42,15 +42,19 @@ func (r *Reporter) ReportLoss(metadataActor kit.Address, text string) (isStored 
 // ReportLostRecords reports a loss in a topic once in each process, and returns whether the metadata has
 // stored the report. Before that, a mirrored partition is marked as incomplete, and the schema registry gets
 // a gap in its ids. In a cluster with a version that can store no report, only this node shows it.
+// While the mark waits for nodesToUpgrade, the loss is reported, but the result is false.
 func (r *Reporter) ReportLostRecords(metadataActor kit.Address, lost *partitionlog.Doubt, text string) bool {
 	i, cause := r.Current.Image(), fmt.Sprintf("salvage:%08x", crc32.ChecksumIEEE([]byte(text)))
-	if topic := i.TopicByID(lost.TopicID); topic != nil && topic.Copy.Follows() &&
-		topic.Copy.LostBelow[lost.Partition] < lost.Next {
+	if len(nodesToUpgrade(i, lost)) > 0 {
+		r.losses.add(text)
+		return false
+	}
+	if topic := i.TopicByID(lost.TopicID); lacksMark(topic, lost) {
 		state := *topic.Copy
 		state.LostBelow = map[int32]protocol.Offset{}
 		maps.Copy(state.LostBelow, topic.Copy.LostBelow)
 		state.LostBelow[lost.Partition] = lost.Next
-		if i.Reads(image.SalvageFormat) { // An older version would drop the mark, so this waits for the upgrade.
+		if i.Reads(image.SalvageFormat) {
 			metadataActor.Tell(metadata.Submit{Request: controller.SetCopy(topic.Name, state), Timeout: roundEvery})
 		}
 		return false
@@ -66,6 +70,22 @@ func (r *Reporter) ReportLostRecords(metadataActor kit.Address, lost *partitionl
 	}
 	r.losses.add(text)
 	return !canStore || !slices.Contains(r.losses.unstored(), text)
+}
+
+// lacksMark reports whether a topic, which may be nil, is a copy that does not know of a loss yet.
+func lacksMark(topic *image.Topic, lost *partitionlog.Doubt) bool {
+	return topic != nil && topic.Copy.Follows() && topic.Copy.LostBelow[lost.Partition] < lost.Next
+}
+
+// nodesToUpgrade returns the nodes that would drop the mark of a loss. The range is not served meanwhile,
+// since nothing else would keep the copy from being promoted as complete.
+func nodesToUpgrade(i *image.Image, lost *partitionlog.Doubt) (nodes []int32) {
+	for _, broker := range i.Brokers() {
+		if !broker.Reads(image.SalvageFormat) && lacksMark(i.TopicByID(lost.TopicID), lost) {
+			nodes = append(nodes, broker.ID)
+		}
+	}
+	return nodes
 }
 
 // ReportSkip implements group.ReportSkip for the metadata.
