@@ -50,38 +50,51 @@ type SuspectedDuplicate struct {
 var errOriginalUnread = protocol.Errorf(protocol.RequestTimedOut,
 	"the batch that this one may repeat cannot be read yet")
 
-// Confirm reads the original batch, and returns the answer to the producer. If records of the original are
-// deleted or compacted, the batch is refused: to store it twice is better than to drop it.
+// Confirm reads the original batch, and returns the answer to the producer. It refuses the batch only if a
+// record that deletion and compaction have left of the original differs. If none is left, Kafka's rule holds.
 func (d SuspectedDuplicate) Confirm(r *Replica) (Appended, error) {
 	view := r.View()
 	if view == nil || view.End() <= d.answer.BaseOffset {
 		return Appended{}, errOriginalUnread
 	}
-	stored, err := view.ReadBatch(d.answer.BaseOffset)
+	stored, err := view.ReadBatch(max(d.answer.BaseOffset, view.Start()))
 	switch {
 	case err != nil && !errors.Is(err, partitionlog.ErrOffsetOutOfRange):
 		return Appended{}, errOriginalUnread
-	case err != nil || contentSum(stored) != contentSum(d.sent):
+	case err == nil && len(stored) > 0 && d.differsFrom(stored):
 		return Appended{}, errAnotherProducer(d.sent)
 	}
 	return d.answer, nil
 }
 
-// contentSum hashes the keys, values and headers of a batch, however it is compressed.
-func contentSum(b batch.Batch) uint64 {
+// differsFrom reports whether stored has another record at one of the offsets of the original.
+func (d SuspectedDuplicate) differsFrom(stored batch.Batch) (differs bool) {
+	sums := map[protocol.Offset]uint64{} // by offset delta
+	// Records that cannot be read prove nothing, so both errors are left out.
+	_ = stored.Records(func(r batch.Record) bool {
+		sums[r.Offset-d.answer.BaseOffset] = contentSum(&r)
+		return true
+	})
+	_ = d.sent.Records(func(r batch.Record) bool {
+		sum, survives := sums[r.Offset-d.sent.BaseOffset()]
+		differs = survives && sum != contentSum(&r)
+		return !differs
+	})
+	return differs
+}
+
+// contentSum hashes the key, the value and the headers of a record.
+func contentSum(r *batch.Record) uint64 {
 	sum := xxhash.New()
 	add := func(field []byte) {
 		_, _ = sum.Write(binary.AppendUvarint(nil, uint64(len(field)))) // A hash takes all bytes.
 		_, _ = sum.Write(field)
 	}
-	_ = b.Records(func(r batch.Record) bool { // A retry becomes unreadable at the same record as its original.
-		add(r.Key)
-		add(r.Value)
-		for _, header := range r.Headers {
-			add([]byte(header.Key))
-			add(header.Value)
-		}
-		return true
-	})
+	add(r.Key)
+	add(r.Value)
+	for _, header := range r.Headers {
+		add([]byte(header.Key))
+		add(header.Value)
+	}
 	return sum.Sum64()
 }

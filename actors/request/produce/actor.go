@@ -1,6 +1,7 @@
 package produce
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -31,6 +32,9 @@ type Actor struct {
 	validated  atomic.Pointer[[]error] // a result for each of Gather.unvalidated, until they are handled
 }
 
+// confirmed has the result of partition.SuspectedDuplicate.Confirm.
+type confirmed group.Proposed
+
 // Spec returns how to spawn the actor of a request whose appends are about to be proposed with its address
 // as ReplyTo. The gather belongs to the actor from then on.
 func Spec(slot uint64, gather *Gather, timeout time.Duration, log *zerolog.Logger) kit.Spec {
@@ -55,6 +59,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.ask(c)
 	case group.Proposed:
 		a.onProposed(c, m)
+	case confirmed:
+		a.answer(c, group.Proposed(m))
 	case expired, request.Abandon:
 		a.onExpired(c)
 	case request.Inquiry:
@@ -127,6 +133,28 @@ func (a *Actor) decide(c *kit.Context, codes []protocol.Code) {
 
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	a.gather.replies.Received()
+	if suspected, is := m.Result.(partition.SuspectedDuplicate); is && m.Err == nil {
+		a.confirm(c, suspected, m.Token)
+		return
+	}
+	a.answer(c, m)
+}
+
+// confirm reads the disk outside of the turn. A slow disk would have the actor replaced as hung, with the
+// results of all other partitions, and HangPolicy.Disk would spare every write actor that really hangs. To
+// wait for the task in Stopped would count as a hang too; it only reads, so it may outlive the actor.
+func (a *Actor) confirm(c *kit.Context, suspected partition.SuspectedDuplicate, token uint64) {
+	replica, result := a.gather.expected[token].replica, confirmed{Token: token}
+	new(kit.BackgroundTasks).Go(c, func(context.Context) (err error) {
+		result.Result, err = suspected.Confirm(replica)
+		return err
+	}, func(err error) any {
+		result.Err = err
+		return result
+	})
+}
+
+func (a *Actor) answer(c *kit.Context, m group.Proposed) {
 	if next := a.gather.Answer(m); next != nil {
 		replyTo := a.gather.replies.Address(c.Self())
 		next.Core.Tell(group.Propose{Request: next.Request, ReplyTo: replyTo, Token: m.Token})

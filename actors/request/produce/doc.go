@@ -7,10 +7,9 @@
 //	on panic  stopped; the connection responds at once with REQUEST_TIMED_OUT for every partition
 //	loses     the results that it had collected; the records are still written
 //	mailbox   one by one
-//	blocks    when it is stopped during schema validation, until the current record is decoded; on disk,
-//	          for the one batch that a partition.SuspectedDuplicate reads
-//	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, again, expired,
-//	          request.Inquiry, request.Barrier, request.Abandon
+//	blocks    when it is stopped during schema validation, until the current record is decoded
+//	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, confirmed, again,
+//	          expired, request.Inquiry, request.Barrier, request.Abandon
 //	sends     interbroker.Ask; metadata.Submit; group.Propose with group.AwaitMinISR; Verified and Done to
 //	          its parent
 //

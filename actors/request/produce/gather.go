@@ -141,9 +141,6 @@ func (g *Gather) Answer(m group.Proposed) (next *MinISRRequest) {
 		return nil
 	}
 	one := &g.expected[m.Token]
-	if suspected, is := m.Result.(partition.SuspectedDuplicate); is && m.Err == nil {
-		m.Result, m.Err = suspected.Confirm(one.replica)
-	}
 	if m.Err == nil && !one.committed {
 		done := m.Result.(partition.Appended)
 		one.answer.BaseOffset = int64(done.BaseOffset)

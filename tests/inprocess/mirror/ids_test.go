@@ -15,9 +15,12 @@ import (
 )
 
 // sendFirst sends the first batch of a producer with the id 0, and returns its offset or the error.
-func (c *cluster) sendFirst(value string) any {
-	sent := batch.Build(batch.Options{Producer: &batch.Producer{}},
-		batch.Record{Timestamp: time.Now().UnixMilli(), Value: []byte(value)})
+func (c *cluster) sendFirst(values ...string) any {
+	var records []batch.Record
+	for _, value := range values {
+		records = append(records, batch.Record{Timestamp: time.Now().UnixMilli(), Value: []byte(value)})
+	}
+	sent := batch.Build(batch.Options{Producer: &batch.Producer{}}, records...)
 	client := c.client(kgo.MaxVersions(kversion.V3_0_0()))
 	defer client.Close()
 	response, err := client.Broker(1).Request(c.ctx, &kmsg.ProduceRequest{
@@ -48,8 +51,25 @@ func TestWithAppendTimesACopyTellsProducersWithOneIDApartByTheirRecords(t *testi
 			b.restart()
 			b.expect("orders", "0:a 1:east")
 		}
+	})
+}
+
+func TestWithAppendTimesARetryIsComparedWithWhatIsLeftOfItsOriginal(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.start("a", 1), w.start("b", 1)
+		a.create("orders", 1, "message.timestamp.type=LogAppendTime")
+		a.write("orders", "a")
+		b.follow(a)
+		b.mirror("promote m --yes")
+		w.must(same(b.sendFirst("x", "y", "z"), "1"))
 		b.trim("orders", 2)
-		w.must(mentions(b.sendFirst("west"), "OUT_OF_ORDER_SEQUENCE_NUMBER"))
+		w.must(same(b.sendFirst("x", "y", "z"), "1"))
+		w.must(mentions(b.sendFirst("x", "y", "other"), "OUT_OF_ORDER_SEQUENCE_NUMBER"))
+		b.trim("orders", 4)
+		w.must(same(b.sendFirst("x", "y", "z"), "1"))
+		b.write("orders", "later")
+		w.must(same(b.sendFirst("x", "y", "z"), "1"))
+		b.expect("orders", "4:later")
 	})
 }
 
