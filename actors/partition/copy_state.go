@@ -100,6 +100,8 @@ type CopyDescription struct {
 	Open    bool            `json:"open,omitempty"`
 	Start   protocol.Offset `json:"start,omitempty"`
 	Damaged bool            `json:"damaged,omitempty"` // see Replica.IsDamaged
+	// AwaitsRepair says that other replicas may yet repair the damage.
+	AwaitsRepair bool `json:"awaits_repair,omitempty"`
 }
 
 // DescribeCopy describes a replica whose log is open.
@@ -109,21 +111,29 @@ func DescribeCopy(r *Replica) CopyDescription {
 	description := CopyDescription{
 		State: *state, Stable: view.LastStable(), End: view.End(), Start: view.Start(), Damaged: r.IsDamaged(),
 	}
+	description.AwaitsRepair = description.Damaged && r.hasPeers()
 	view.EachOpen(func(int64, protocol.Offset) { description.Open = true })
 	return description
 }
 
 // Hole says why a partition of the topic with the state target lacks records between its start and its end,
-// or is empty. Such a copy may follow its source, but is neither current nor complete.
+// or is empty. Such a copy may follow its source, but is not complete.
 func (d *CopyDescription) Hole(target *image.Copy, partition int32) string {
 	switch {
 	case d.State.hasLost(target, partition, d.Start):
 		return salvagedFailure
+	case d.AwaitsRepair:
+		return "some of its records are damaged on its leader, and wait for a repair; see cluster status"
 	case d.Damaged:
 		return "some of its records are damaged in this cluster, as cluster status shows; repair them, or " +
 			CopyAgain
 	}
 	return ""
+}
+
+// HasLastingHole reports whether there is a Hole that no other replica can fill. Such a copy is not current.
+func (d *CopyDescription) HasLastingHole(target *image.Copy, partition int32) bool {
+	return d.State.hasLost(target, partition, d.Start) || d.Damaged && !d.AwaitsRepair
 }
 
 // hasLost reports whether records at or after start may have been given up.

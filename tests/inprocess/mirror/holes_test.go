@@ -2,6 +2,8 @@ package mirror
 
 import (
 	"bytes"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -109,5 +111,23 @@ func TestACopyWithDamagedRecordsIsNeitherCurrentNorPromoted(t *testing.T) {
 		_, b := w.damagedPair(1)
 		w.must(b.Start())
 		b.expectIncomplete("records are damaged")
+	})
+}
+
+func TestDamageThatOtherReplicasMayRepairOnlyHoldsUpAPromotion(t *testing.T) {
+	run(t, func(w *world) {
+		_, b := w.damagedPair(3)
+		w.must(b.Start())
+		b.eventually(func() error {
+			topic := b.status().Topics[0]
+			return mentions(fmt.Sprint(topic.State, " ", topic.Age != nil, " ", topic.Problem),
+				"current true", "wait for a repair")
+		})
+		if output, _ := b.try("status"); strings.Contains(output, "delete the topic") {
+			t.Errorf("got the advice to delete the topic in %s", output)
+		}
+		_, err := b.node().ChangeMirror(b.ctx, api.Change{Name: "m", Action: api.Promote, Timeout: 20 * time.Second})
+		w.must(err)
+		b.eventually(func() error { return mentions(b.status().Topics[0].GivenUp, "orders-0 is incomplete") })
 	})
 }

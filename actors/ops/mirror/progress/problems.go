@@ -108,7 +108,7 @@ func (b *Board) problemsOf(i *image.Image, mirror *image.Mirror) (problems []Pro
 		switch {
 		case !p.topic.Copy.Follows():
 			return
-		case p.hole != "" && p.copy.Phase != image.Failed:
+		case p.holeLasts && p.copy.Phase != image.Failed:
 			holed.add(p)
 		case p.state == api.Failed:
 			failed.add(p)

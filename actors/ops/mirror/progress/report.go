@@ -21,7 +21,9 @@ type led struct {
 	copy     *partition.CopyState
 	progress *Partition // may be nil
 
-	hole  string // see partition.CopyDescription.Hole
+	hole      string // see partition.CopyDescription.Hole
+	holeLasts bool
+
 	state api.State
 	known bool          // It has been current at some time.
 	age   time.Duration // since then, or since this node has had the partition
@@ -56,6 +58,7 @@ func (b *Board) eachLed(i *image.Image, mirror *image.Mirror, each func(*led)) {
 			if topic.Copy.Follows() {
 				described := partition.DescribeCopy(replica)
 				p.hole = described.Hole(topic.Copy, replica.Partition)
+				p.holeLasts = described.HasLastingHole(topic.Copy, replica.Partition)
 			}
 			p.state = p.stateIn(mirror)
 			each(&p)
@@ -69,7 +72,7 @@ func (p *led) stateIn(mirror *image.Mirror) api.State {
 		return api.Promoted
 	case !target.Follows():
 		return api.Promoting
-	case p.copy.Phase == image.Failed, p.hole != "":
+	case p.copy.Phase == image.Failed, p.holeLasts:
 		return api.Failed
 	case mirror.Paused || target.Paused:
 		return api.Paused
@@ -81,7 +84,12 @@ func (p *led) stateIn(mirror *image.Mirror) api.State {
 	return api.Behind
 }
 
-func (p *led) problem() string { return cmp.Or(p.copy.Failure, p.hole, p.progress.problemText()) }
+func (p *led) problem() string {
+	if p.holeLasts {
+		return cmp.Or(p.copy.Failure, p.hole)
+	}
+	return cmp.Or(p.copy.Failure, p.progress.problemText(), p.hole)
+}
 
 // lag returns how many offsets were missing at the last contact.
 func (p *led) lag() (lag int64, known bool) {
@@ -98,7 +106,7 @@ func (p *led) describe(node int32) api.Partition {
 		described.Fork = p.copy.Fork
 		return described
 	}
-	if p.known && p.hole == "" {
+	if p.known && !p.holeLasts {
 		described.Age = new(p.age.Seconds())
 	}
 	if lag, known := p.lag(); known {
