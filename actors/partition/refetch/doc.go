@@ -28,7 +28,8 @@
 // (given_up.go). Version 4 has the id of the Raft group as its offset, and is followed by a digest. The
 // answer is a digest or nothing (compare.go).
 //
-// A node of an earlier version refuses what it does not know, and counts as a replica without a copy.
+// A node of an earlier version refuses what it does not know. It is then asked about a range with reads of
+// version 1 (probe.go), and counts as a replica without a digest.
 //
 // The package does not search for damage. It is imported by actors/broker. This package is not part of the
 // supported API.

@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
 )
@@ -62,9 +61,9 @@ func (a *actor) findRecords(d *partitionlog.Doubt, answers []answer) (isHeld, is
 	p, _ := a.options.Image().TopicByID(d.TopicID).Partition(d.Partition)
 	for _, answered := range answers {
 		var h holding
-		// An older version cannot tell, and a replica that is being added may not start before this one serves.
+		// A replica that is being added may not start before this one serves.
 		isAdded := slices.Contains(image.BrokersOf(p.Adding), answered.node)
-		if errors.Is(answered.err, link.ErrTooOld) || answered.err != nil && isAdded {
+		if answered.err != nil && isAdded {
 			continue
 		}
 		if _, err := binary.Decode(answered.body, binary.BigEndian, &h); err != nil {

@@ -30,6 +30,7 @@ type localReplica struct {
 
 // survey asks all other replicas of a partition one question.
 type survey struct {
+	asked   request
 	token   uint64 // of the first call; the others follow it
 	begun   time.Time
 	answers []answer
@@ -38,9 +39,10 @@ type survey struct {
 }
 
 type answer struct {
-	node int32
-	body []byte
-	err  error
+	node  int32
+	body  []byte
+	err   error
+	probe *probe // nil unless the node is too old for the question
 }
 
 var errNoAnswer = errors.New("it is down, or has not answered")
@@ -90,7 +92,7 @@ func (a *actor) nextSurvey(c *kit.Context) {
 
 // ask begins a survey. decide gets an answer or an error for each other replica.
 func (a *actor) ask(c *kit.Context, r request, rest []byte, decide func(*kit.Context, []answer)) {
-	s := &survey{token: a.surveys.lastToken + 1, begun: c.Now(), decide: decide}
+	s := &survey{asked: r, token: a.surveys.lastToken + 1, begun: c.Now(), decide: decide}
 	for _, node := range a.otherReplicas(r.Topic, r.Partition) {
 		a.surveys.lastToken++
 		if s.answers = append(s.answers, answer{node: node, err: errNoAnswer}); a.options.Peers.Alive(node) {
@@ -112,6 +114,13 @@ func (a *actor) onAnswer(c *kit.Context, m link.Returned) {
 	body, err := surveyMethod.Result(m)
 	answered := &s.answers[m.Token-s.token]
 	answered.body, answered.err = slices.Clone(body), err
+	if s.asked.Version == versionRecords {
+		if read := followUp(s.asked, answered); read != nil {
+			answered.body, answered.err = nil, errNoAnswer
+			readMethod.Send(a.options.Peers, answered.node, *read, c.Self(), m.Token)
+			return
+		}
+	}
 	if s.pending--; s.pending == 0 {
 		a.endSurvey(c)
 	}
