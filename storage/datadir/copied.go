@@ -1,7 +1,10 @@
 package datadir
 
 import (
+	"maps"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -14,13 +17,29 @@ import (
 // may have been moved to another disk. False proves nothing: see [vfs.BirthOf].
 func (d *Dir) Copied() bool { return d.identity().copied }
 
+// KnownWhenCopied returns Others and the directories of AllSeen as they were at the first call on a directory
+// that is Copied. They are kept until Adopt. After an error of the disk, the results are the current ones.
+func (d *Dir) KnownWhenCopied() (others []int32, directories []string, err error) {
+	known := d.identity().copyKnows
+	if known == "" {
+		known = formatNodes(d.Others()) + ";" + strings.Join(slices.Sorted(maps.Keys(d.AllSeen())), ",")
+		err = d.change(func(m *meta) error {
+			m.copyKnows = known
+			return nil
+		})
+	}
+	nodes, ids, _ := strings.Cut(known, ";")
+	others, _ = parseNodes(nodes) // The file has a checksum.
+	return others, strings.FieldsFunc(ids, func(r rune) bool { return r == ',' }), err
+}
+
 // Adopt durably records that the node goes into service with these files, so that Copied is false from now
 // on. A full disk is an error only if Copied was true.
 func (d *Dir) Adopt() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next := d.meta
-	next.copied = false
+	next.copied, next.copyKnows = false, ""
 	err := d.write(next)
 	switch {
 	case err == nil:

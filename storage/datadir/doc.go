@@ -22,6 +22,7 @@
 //	shard.of=kq0T3xVwQ2GdLr8yUu5ZtA          only in a further shard of a node: see shard.go
 //	shards.owner=kq0T3xVwQ2GdLr8yUu5ZtA      what its shards name there, if that is not directory.id
 //	shards.generation=7,5d1f03a2,oFoBA...    how often the list of shards has changed: see generation.go
+//	copy.knows=2,3;oFoBA...,kq0T3...         the nodes and directories that a copy knew when it was found
 //	birth=1798300000123456789                when this file was made, by which a copy is known: see copied.go
 //
 //	wal.history       the durable position of the write-ahead log (WAL), and the recent starts: see history.go

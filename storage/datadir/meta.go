@@ -30,6 +30,7 @@ const (
 	keyHeard         = "heard"
 	keyLogDir        = "wal.dir"
 	keyBirth         = "birth"
+	keyCopyKnows     = "copy.knows"
 	keyReplaces      = "replaces"
 	keySalvaged      = "salvaged"
 	keyLosses        = "losses"
@@ -50,6 +51,7 @@ type meta struct {
 	logDir      string            // of the write-ahead log; empty if that lies here
 	birth       string            // creation time recorded in the file; empty if unknown
 	copied      bool              // the file's real creation time differs from birth
+	copyKnows   string            // see Dir.KnownWhenCopied
 	replaces    string            // id of the damaged directory whose files are set aside; see replace.go
 	salvaged    bool              // see Dir.Salvaged
 	losses      []string          // see Dir.Losses
@@ -112,6 +114,9 @@ func (m meta) encode() []byte {
 	if m.generation.number > 0 {
 		line(keyGeneration, m.generation.String())
 	}
+	if m.copyKnows != "" {
+		line(keyCopyKnows, m.copyKnows)
+	}
 	if m.birth != "" {
 		line(keyBirth, m.birth)
 	}
@@ -145,7 +150,7 @@ func parseMeta(values map[string]string) (meta, error) {
 	m := meta{
 		nodeID: nodeID, directoryID: take(keyDirectoryID), clusterID: take(keyClusterID), logDir: take(keyLogDir),
 		birth: take(keyBirth), replaces: take(keyReplaces), salvaged: take(keySalvaged) != "", others: values,
-		shardOf: take(keyShardOf), owner: take(keyOwner),
+		shardOf: take(keyShardOf), owner: take(keyOwner), copyKnows: take(keyCopyKnows),
 	}
 	if losses := take(keyLosses); losses != "" {
 		m.losses = strings.Split(losses, lossSeparator)

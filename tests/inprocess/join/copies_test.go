@@ -160,6 +160,15 @@ func TestAMajorityOfCopiesReportsWhatNobodyCanConfirm(t *testing.T) {
 			serve(three.wipe())
 			one.hasProblem(report)
 		},
+		"a fourth joins, and the third is removed": func(one, _ *node) {
+			serve(one.w.node(4, "node-1"))
+			time.Sleep(5 * time.Second)
+			stop(one)
+			serve(one)
+			time.Sleep(5 * time.Second)
+			one.change("remove-node", admin.RemoveNode{ID: 3, FewerReplicas: true})
+			one.hasProblem("node 1 " + report)
+		},
 		"the third returns": func(one, three *node) {
 			three.start()
 			one.w.until("the copy is refused", func() error {

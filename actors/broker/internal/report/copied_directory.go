@@ -8,7 +8,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/storage/datadir"
 )
 
 // Copied files are either a backup or a move to another disk. A peer that has kept its own files can tell
@@ -31,8 +30,8 @@ import (
 
 // copyCheck is the state of that check. Only the root actor changes it.
 type copyCheck struct {
-	seen   map[string]datadir.Mark // has the directories of peers that the copied files know
-	others []int32                 // the members that the copied files know
+	seen   []string // the directories of peers that the copied files know
+	others []int32  // the members that the copied files know
 
 	awaited     atomic.Pointer[[]int32]   // the members that have yet to accept the copy; nil at first
 	unconfirmed atomic.Pointer[time.Time] // the end of the warning
@@ -41,7 +40,8 @@ type copyCheck struct {
 // beginCopyCheck must precede the links, which add to what the directory knows.
 func (r *Reporter) beginCopyCheck() {
 	if dir := r.Shards.Home().Dir; dir.Copied() {
-		r.copy.seen, r.copy.others = dir.AllSeen(), dir.Others()
+		// A disk that takes no write must not keep the node from starting. The next start tries again.
+		r.copy.others, r.copy.seen, _ = dir.KnownWhenCopied()
 	}
 }
 
@@ -85,7 +85,7 @@ func (r *Reporter) CheckCopy() (mayAdopt bool, loss string) {
 	return true, ""
 }
 
-func (c *copyCheck) knows(directory string) bool { return c.seen[directory].Starts > 0 }
+func (c *copyCheck) knows(directory string) bool { return slices.Contains(c.seen, directory) }
 
 // acceptingPeers returns the copies among the linked peers that have known this node, and whether any of
 // those peers is no copy. A link comes up only if the peer accepts this node's directory.
