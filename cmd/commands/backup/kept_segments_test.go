@@ -175,3 +175,23 @@ func TestTheBackupsOfALostClusterKeepTheirSegmentsForTheRetention(t *testing.T) 
 		c.hasSegments("orders")
 	})
 }
+
+func TestTheSegmentsOfOlderBackupsDoNotMakeATopicTieredAgain(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1, shortGrace)
+		c.create("orders", 1, tiered, "retention.ms=3600000")
+		c.upload("orders", 0, 0, 10)
+		c.backup()
+		c.set("orders", "remote.log.delete.on.disable", "true")
+		c.set("orders", "remote.storage.enable", "false")
+		time.Sleep(afterGrace)
+		c.backup()
+		c.Kill()
+		c = start(t, c.bucket, 1)
+		c.restore()
+		got := c.config("orders", "remote.storage.enable") + " " + c.config("orders", "retention.ms")
+		if got != "false 3600000" {
+			t.Errorf("got tiering and retention %q, want those of the backup", got)
+		}
+	})
+}

@@ -130,7 +130,7 @@ func (s *saver) addTopics(m *manifest.Manifest, i *image.Image, folders []archiv
 	topics = slices.DeleteFunc(topics, func(t *image.Topic) bool { return t.Internal() || isPending(t) })
 	for _, topic := range topics {
 		kept := s.topicOf(i, topic)
-		kept.FormerlyTiered = kept.Covered && !kept.Tiered && hasFolder[topic.ID]
+		kept.FormerlyTiered = !kept.Tiered && hasFolder[topic.ID]
 		m.Topics = append(m.Topics, kept)
 	}
 	return topics

@@ -84,7 +84,7 @@ type Topic struct {
 	// CoveredAsTail is only read. Release 0.4.0 wrote it in the place of Covered for a tiered topic whose
 	// segments did not even outlive its deletion.
 	CoveredAsTail bool `json:"tail,omitempty"`
-	// FormerlyTiered says that a covered topic still had segments in the bucket which it had given up.
+	// FormerlyTiered says that a topic still had segments in the bucket which it had given up.
 	FormerlyTiered bool `json:"formerly_tiered,omitempty"`
 	// Inherited has the defaults that decided how long its records stayed. They may come from the configuration
 	// file of the nodes, which a new cluster need not have.
