@@ -124,7 +124,7 @@ func TestTheSegmentsOfADeletedTopicStayWhileABackupCoversIt(t *testing.T) {
 		c.upload("uncovered", 0, 0, 10)
 		written := c.backup()
 		c.create("later", 1, tiered, "remote.backup.enable=true")
-		if got := c.statusAt(1).Backup.TieredOnly; written.Covered != 1 || !slices.Equal(written.TieredOnly, []string{"uncovered"}) ||
+		if got := c.statusAt(1).Backup.TieredOnly; written.Covered != 2 || !slices.Equal(written.TieredOnly, []string{"uncovered"}) ||
 			!slices.Equal(got, []string{"later", "uncovered"}) {
 			t.Errorf("the backup says that only tiered storage has %v, and the status says so of %v", written.TieredOnly, got)
 		}

@@ -27,11 +27,11 @@ type Summary struct {
 	Members    int `json:"role_members"`
 	Quotas     int `json:"quotas"`
 
-	Covered      int       `json:"covered_topics"`         // which can be restored as long as the backup is kept
+	Covered      int       `json:"covered_topics"`         // whose records the backup or tiered storage has
 	Uncovered    []string  `json:"uncovered_topics"`       // which would come back empty
 	NewestRecord time.Time `json:"newest_record,omitzero"` // the largest timestamp in the covered topics
 	RecordBytes  int64     `json:"record_bytes"`           // in its chunks, which it shares with other backups
-	// TieredOnly are neither Covered nor Uncovered. They come back with the segments that the bucket still has.
+	// TieredOnly are those of the Covered topics that come back only with the segments that still exist.
 	TieredOnly []string `json:"tiered_only_topics,omitempty"`
 	// Unsaved has a sentence for each topic whose newest records the backup should have, and lacks, and one for
 	// Inconsistent.
@@ -88,11 +88,9 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 		}
 	}
 	covered, uncovered := coverageOf(m)
-	s.Uncovered = uncovered
+	s.Covered, s.Uncovered = len(covered), uncovered
 	for _, topic := range covered {
-		if topic.InBackup {
-			s.Covered++
-		} else {
+		if !topic.InBackup {
 			s.TieredOnly = append(s.TieredOnly, topic.Name)
 		}
 		if topic.NewestRecord.After(s.NewestRecord) {
