@@ -195,3 +195,34 @@ func TestTheSegmentsOfOlderBackupsDoNotMakeATopicTieredAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyATopicThatIsBackedUpInFullInsistsOnLaterSegments(t *testing.T) {
+	for _, full := range []bool{false, true} {
+		for _, older := range []bool{false, true} {
+			t.Run(fmt.Sprint("full=", full, " older=", older), func(t *testing.T) {
+				virtual(t, func(t *testing.T) {
+					c := start(t, t.TempDir(), 1)
+					if c.create("orders", 1, tiered); full {
+						c.set("orders", "remote.backup.enable", "true")
+					}
+					c.upload("orders", 0, 0, 10)
+					restore, first := &Restore{From: c.bucket, Yes: true}, c.backup().Name
+					for from := int64(10); from < 40; from += 10 {
+						c.upload("orders", 0, from, from+10)
+					}
+					if older {
+						restore.Backup = first
+						c.backup()
+					}
+					c.Kill()
+					c.hide(c.segment(20, ""))
+					if c = start(t, c.bucket, 1); full {
+						c.fails(restore, "offsets 20-29")
+					} else {
+						has(t, result[jobs.Report](c, restore), "orders", 0, "0 to 40 without 20-29")
+					}
+				})
+			})
+		}
+	}
+}

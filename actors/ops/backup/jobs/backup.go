@@ -109,8 +109,9 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 	layers := n.Env.Layers(i, topic).WithPolicy(n.Policy.State().Static)
 	kept := manifest.Topic{
 		Name: topic.Name, ID: manifest.TopicID(topic.ID), Configs: maps.Clone(topic.Configs),
-		Tiered: kafkaconfig.IsTiered(topic.Configs), Covered: n.covers(i, topic), Inherited: manifest.Configs{},
+		Tiered: kafkaconfig.IsTiered(topic.Configs), Inherited: manifest.Configs{},
 	}
+	kept.Covered, kept.CoveredAsTail = n.covers(i, topic), n.coversAsTail(i, topic)
 	kept.SegmentsKept = kept.Tiered && kept.Covered && i.Reads(image.SalvageFormat)
 	kept.FirstTerm = topic.FirstTerm()
 	delete(kept.Configs, kafkaconfig.RemoteRestored)

@@ -23,6 +23,8 @@ type inventory struct {
 	was     manifest.Partition // as the backup has it, less what is not wanted
 	expired int64              // the offset below which the cluster has deleted its segments on purpose
 
+	lastKept *Range // the keptOffsets of the last backup that covers the partition; nil if there is none
+
 	found   archive.Inspection // in tiered storage
 	newer   newerRecords
 	leftOut int64 // the end of the segments that the restore leaves out beyond the cut; 0 if there are none
@@ -98,6 +100,9 @@ func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
 	if err := r.decideNewer(ctx, all); err != nil {
 		return err
 	}
+	if err := r.noteLastKept(ctx, all); err != nil {
+		return err
+	}
 	for _, v := range all {
 		if v.topic.Tiered {
 			r.addSegments(v)
@@ -171,22 +176,31 @@ func (r *restore) addSegments(v *inventory) {
 	}
 	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
 		promised := !r.takesOver || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone)
-		if promised && !v.followsKeptSegments(gone, r.opts.Backup != "" || !r.opts.Until.IsZero()) {
+		if promised && !v.followsKeptSegments(gone) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
 		}
 	}
 }
 
-// followsKeptSegments reports whether some offsets from after the backup may be the gap that retention leaves
-// behind the segments which it keeps for backups. If the backup may be an older one, those can end anywhere.
-func (v *inventory) followsKeptSegments(gone Range, older bool) bool {
+// followsKeptSegments reports whether some offsets from after the backup may be a gap that retention leaves
+// behind the segments which it keeps for backups. Such a gap is below the start of the last backup, or comes
+// right after its segments.
+func (v *inventory) followsKeptSegments(gone Range) bool {
+	last := v.lastKept
+	if last == nil || gone.Start < keptOffsets(v.was).End {
+		return false
+	}
+	if gone.End <= last.Start {
+		return true
+	}
+	isKept := max(gone.Start, last.Start) < min(gone.End, last.End)
 	hasRemains := slices.ContainsFunc(v.found.Unusable, func(u archive.Unusable) bool {
 		return int64(u.Base) < gone.End && int64(u.End) > gone.Start
 	})
 	followsNewer := slices.ContainsFunc(v.found.Segments, func(s partitionlog.RemoteSegment) bool {
-		return int64(s.Base) >= v.was.End && int64(s.End) <= gone.Start
+		return int64(s.Base) >= last.End && int64(s.End) <= gone.Start
 	})
-	return gone.Start >= v.was.End && !hasRemains && (older || v.topic.Covered && !followsNewer)
+	return !isKept && !hasRemains && !followsNewer
 }
 
 // isHoleInCut reports whether some offsets of the cut are gone although earlier ones are not, which no
@@ -244,8 +258,8 @@ func (v *inventory) mayHaveExpired(gone Range, now time.Time) bool {
 	}
 	switch uploads := v.was.Uploads; {
 	case v.topic.was.CoveredAsTail:
-		return true
-	case uploads == nil || v.topic.was.SegmentsKept:
+		return !v.topic.was.SegmentsKept || gone.Start >= min(v.was.End, uploadedEnd(v.was))
+	case uploads == nil || v.topic.was.SegmentsKept && gone.Start < keptOffsets(v.was).End:
 		return false
 	case len(v.segments) == 0:
 		return tooOld(uploads.MaxTimestamp)

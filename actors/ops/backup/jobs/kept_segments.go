@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // A backup does not copy the segments of a tiered topic. So a segment stays in the bucket while a retained
@@ -33,14 +34,60 @@ func tieredOffsets(m *manifest.Manifest) map[manifest.TopicID][]Range {
 			continue
 		}
 		for _, p := range t.Partitions {
-			has := Range{Start: p.Start, End: p.End}
-			if p.Uploads != nil && len(p.Uploads.Ranges) > 0 { // They are described after the cut.
-				has.End = max(has.End, p.Uploads.Ranges[len(p.Uploads.Ranges)-1].End)
-			}
-			offsets[t.ID] = append(offsets[t.ID], has)
+			offsets[t.ID] = append(offsets[t.ID], keptOffsets(p))
 		}
 	}
 	return offsets
+}
+
+// keptOffsets returns the offsets whose segments stay for a partition of a backup. Its uploads are described
+// after the cut, so they may end later.
+func keptOffsets(p manifest.Partition) Range {
+	return Range{Start: p.Start, End: max(p.End, uploadedEnd(p))}
+}
+
+// uploadedEnd returns where the segments ended at the time of a backup, 0 if there were none.
+func uploadedEnd(p manifest.Partition) int64 {
+	if p.Uploads == nil || len(p.Uploads.Ranges) == 0 {
+		return 0
+	}
+	return p.Uploads.Ranges[len(p.Uploads.Ranges)-1].End
+}
+
+// noteLastKept sets inventory.lastKept. It reads other backups only if the restore may take an older one.
+func (r *restore) noteLastKept(ctx context.Context, inventories []*inventory) error {
+	tiered := slices.DeleteFunc(slices.Clone(inventories), func(v *inventory) bool { return !v.topic.Tiered })
+	for _, v := range tiered {
+		if v.topic.Covered {
+			v.lastKept = new(keptOffsets(v.was))
+		}
+	}
+	if len(tiered) == 0 || r.opts.Backup == "" && r.opts.Until.IsZero() {
+		return nil
+	}
+	all, err := r.Store.list(ctx, r.ownership)
+	if err != nil {
+		return err
+	}
+	for _, one := range slices.Backward(all) {
+		needed, err := r.Store.referencesOf(ctx, r.ownership.Root, one)
+		if isUnreadable(err) || errors.Is(err, manifest.ErrNewer) || errors.Is(err, bucket.ErrMissing) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		for _, v := range tiered {
+			partitions := needed.tiered[v.topic.source.ID]
+			// The backups of a later cluster count if the restore takes its segments.
+			uploaded := func(s partitionlog.RemoteSegment) bool { return s.Owner == one.name.Owner }
+			if int(v.index) < len(partitions) &&
+				(one.name.Owner == v.topic.source.owner || slices.ContainsFunc(v.found.Segments, uploaded)) {
+				v.lastKept = &partitions[v.index]
+			}
+		}
+	}
+	return nil
 }
 
 // KeptSegments returns which segments of a topic are needed by a backup, or by a restore that copies them. It
