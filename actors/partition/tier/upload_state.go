@@ -104,8 +104,9 @@ func (d *uploadState) observe(now time.Time, view *partitionlog.View) {
 	}
 }
 
-// taskOf returns what the partition needs next, and for an upload the offset that it goes up to. Removals and
-// uploads take turns, since neither may starve the other.
+// taskOf returns what the partition needs next, and for an upload the offset that it goes up to. Uploads take
+// turns with cleanups and removals, since none may starve another. A cleanup is always due if the partition
+// waits in the queue for longer than remote.grace.
 func (a *actor) taskOf(now time.Time, d *uploadState, view *partitionlog.View) (task, protocol.Offset) {
 	if d.replica.Adopting(view) {
 		return adopt, 0
@@ -114,11 +115,11 @@ func (a *actor) taskOf(now time.Time, d *uploadState, view *partitionlog.View) (
 		return cleanup, 0
 	}
 	grace := a.options.Grace()
-	if d.needsCleanup && len(d.garbage) == 0 && grace >= 0 && now.Sub(d.cleanedAt) >= max(grace, tickInterval) {
-		return cleanup, 0
-	}
+	cleans := d.needsCleanup && grace >= 0 && now.Sub(d.cleanedAt) >= max(grace, tickInterval)
 	to, due := a.uploadable(now, d, view)
 	switch {
+	case cleans && len(d.garbage) == 0 && (!due || d.last == upload):
+		return cleanup, 0
 	case len(d.garbage) > 0 && (!due || d.last != discard):
 		return discard, 0
 	case due:
