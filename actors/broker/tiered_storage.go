@@ -54,7 +54,8 @@ func (r *resources) openRemote() error {
 	r.remote = &remote{prefix: archive.NewPrefix(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
 	r.remote.prefix.RecordOwnershipIn(r.options.FS, r.storage.Dir.Path(ownershipFile))
-	r.remote.prefix.RunAs(r.options.Config.NodeID, kit.Random.Uint64())
+	r.remote.prefix.RunAs(r.options.Config.NodeID, kit.Random.Uint64(),
+		func() bool { return current.Controller() >= 0 })
 	r.remote.prefix.OwnedElsewhere(func() bool {
 		return r.policy.State().Policy.OwnsBucket(r.options.Config.NodeID)
 	})

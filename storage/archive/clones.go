@@ -14,7 +14,8 @@ import (
 // segments that the original serves. Only the original can tell these cases apart, by being there:
 //
 //  1. Each process announces itself with a small object, and removes those that its node had before.
-//  2. A process that finds a later announcement of its own node refuses it with another object.
+//  2. A process that finds a later announcement of its own node refuses it with another object, but only
+//     while it knows a metadata leader. Otherwise its cluster may have replaced it.
 //  3. A process that finds its refusal writes and removes nothing until it ends.
 //
 // No segment is removed within remote.grace of a start, and nodes look more often than that. A refusal is
@@ -29,6 +30,7 @@ var ErrClone = errors.New("is used by an earlier process with the same cluster i
 type process struct {
 	node   int32
 	unique uint64
+	member func() bool
 	clones atomic.Int32 // the number of refusals that this process has written
 
 	busy      chan struct{} // guards the fields below; unlike with a mutex, a wait can be cancelled
@@ -37,9 +39,11 @@ type process struct {
 	refused   bool
 }
 
-// RunAs names the node of this process, with a random number that none of its other processes has. Without
-// it no clones are detected. It must be called before p is used.
-func (p *Prefix) RunAs(node int32, unique uint64) {
+// RunAs names the node of this process, with a random number that none of its other processes has. member
+// reports whether the process is in contact with the metadata quorum. Without RunAs no clones are detected.
+// It must be called before p is used.
+func (p *Prefix) RunAs(node int32, unique uint64, member func() bool) {
+	p.process.member = member
 	p.process.node, p.process.unique, p.process.busy = node, unique, make(chan struct{}, 1)
 }
 
@@ -85,7 +89,7 @@ func (p *Prefix) checkProcess(ctx context.Context, ownership Ownership) error {
 	}
 	for _, name := range names {
 		isLater := strings.HasPrefix(name, ofOwner) && len(name) == len(own) && !slices.Contains(s.earlier, name)
-		if isLater && name != own && !slices.Contains(names, name+suffixRefused) {
+		if isLater && name != own && !slices.Contains(names, name+suffixRefused) && s.member() {
 			if err := putIfAbsent(ctx, p.bucket, name+suffixRefused, ""); err != nil {
 				return fmt.Errorf("refuse a copy of node %d that uses the same prefix: %w", s.node, err)
 			}
