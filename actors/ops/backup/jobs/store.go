@@ -33,8 +33,9 @@ type Store struct {
 	prefix *archive.Prefix
 
 	// These cache what was read of the backups in the last listing.
-	times      sync.Map // stored → time.Time
-	references sync.Map // stored → *references
+	times      sync.Map               // stored → time.Time
+	references sync.Map               // stored → *references
+	last       atomic.Pointer[stored] // the newest backup, as last listed or written
 
 	findings   atomic.Pointer[findings] // as last read or written
 	distrusted sync.Map                 // string → bool: damaged chunks that the findings may lack
@@ -98,6 +99,9 @@ func (s *Store) list(ctx context.Context, ownership archive.Ownership) ([]stored
 		}
 	}
 	slices.SortFunc(all, func(a, b stored) int { return b.name.Compare(a.name) })
+	if len(all) > 0 {
+		s.noteLast(all[0])
+	}
 	for _, cache := range []*sync.Map{&s.times, &s.references} {
 		for one := range cache.Range {
 			if !slices.Contains(all, one.(stored)) {
@@ -106,6 +110,14 @@ func (s *Store) list(ctx context.Context, ownership archive.Ownership) ([]stored
 		}
 	}
 	return all, nil
+}
+
+// noteLast forgets the references of a backup once it has a successor. Until then, on a service without
+// conditional writes, another node may have replaced it with one of the same size.
+func (s *Store) noteLast(one stored) {
+	if before := s.last.Swap(&one); before != nil && *before != one {
+		s.references.Delete(*before)
+	}
 }
 
 func objectOf(ownership archive.Ownership, name manifest.Name) string {
@@ -189,6 +201,7 @@ func (s *Store) put(
 	case errors.Is(err, bucket.ErrExists):
 		err = errOvertaken
 	case err == nil:
+		s.noteLast(one)
 		var found *manifest.Manifest
 		if found, err = s.read(ctx, one.Name); err == nil && !found.Time.Equal(m.Time) {
 			err = errOvertaken

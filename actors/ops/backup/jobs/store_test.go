@@ -38,3 +38,23 @@ func TestABackupThatAnotherHasReplacedBeginsAgain(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errOvertaken)
 	}
 }
+
+func TestTheReferencesOfAReplacedBackupAreReadAgainBeforeItsChunksCanGo(t *testing.T) {
+	b, err := bucket.Open(bucket.Options{URL: "/", FS: vfs.NewMem()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := NewStore(archive.NewPrefix(b, func() string { return "cluster" }, nil))
+	ownership, m := archive.Ownership{Root: "cluster", Owner: 1}, &manifest.Manifest{Time: time.Now()}
+	first, err := store.put(t.Context(), ownership, manifest.Name{Owner: 1, Sequence: 1}, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	store.noteReferences(ownership.Root, first, &manifest.Manifest{Topics: []manifest.Topic{{Covered: true}}})
+	if _, err := store.put(t.Context(), ownership, manifest.Name{Owner: 1, Sequence: 2}, m); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := store.referencesOf(t.Context(), ownership.Root, first); err != nil || len(got.topics) > 0 {
+		t.Errorf("got %+v, %v, want the references of the backup in the bucket", got, err)
+	}
+}
