@@ -117,6 +117,7 @@ func (r *resources) backupNode() *jobs.Node {
 		r.remote.node = &jobs.Node{
 			Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.shared.Env, r.remote.prefix),
 			Topics: func() string { return r.policy.Config().Remote.BackupTopics }, Policy: r.policy,
+			Grace:     func() time.Duration { return r.policy.Config().Remote.Grace },
 			FirstUser: r.options.Config.Access.First,
 			Retention: func() manifest.Retention {
 				settings := &r.policy.Config().Remote
@@ -133,7 +134,6 @@ func (r *resources) backupNode() *jobs.Node {
 func (r *resources) backupSpec() kit.Spec {
 	return backup.Spec(backup.Options{
 		Interval: func() time.Duration { return r.policy.Config().Remote.BackupInterval },
-		Grace:    func() time.Duration { return r.policy.Config().Remote.Grace },
 		Verification: func() (time.Duration, int64) {
 			settings := &r.policy.Config().Remote
 			return settings.VerifyInterval, int64(settings.VerifyBytes)

@@ -42,7 +42,6 @@ var (
 type Options struct {
 	Node     *jobs.Node
 	Interval func() time.Duration // between backups; below 0: only on request
-	Grace    func() time.Duration // remote.grace
 	// Verification returns the time between scheduled verifications and the bytes that they read in that time.
 	// Below 0, each is unlimited.
 	Verification func() (interval time.Duration, bytes int64)

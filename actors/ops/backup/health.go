@@ -175,7 +175,7 @@ func (a *Actor) maybeProbe(c *kit.Context) {
 	if m.probeErr != nil || m.Newest == nil && elsewhere != "" {
 		pause = reprobeInterval
 	}
-	if grace := a.options.Grace(); grace >= 0 { // A probe refuses a clone before that removes a segment.
+	if grace := node.Grace(); grace >= 0 { // A probe refuses a clone before that removes a segment.
 		pause = min(pause, grace/3)
 	}
 	if m.probing || c.Now().Sub(m.probed).Abs() < pause || node.Env.Image().ClusterID() == "" {
@@ -184,6 +184,7 @@ func (a *Actor) maybeProbe(c *kit.Context) {
 	m.probing = true
 	result := probed{generation: m.generation, state: m.State}
 	a.tasks.Go(c, func(ctx context.Context) (err error) {
+		node.RecheckRemoval(ctx)
 		result.state, err = node.Probe(ctx, result.state)
 		if result.state.Newest == nil && err == nil && elsewhere != "" {
 			err = fmt.Errorf("%s lacks backup %s, which another node sees: all nodes need the same bucket, and a "+
@@ -251,6 +252,7 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 		add("use the bucket", &m.probeErr)
 	}
 	add("verify the newest backup", &m.verifyErr)
+	add("remove expired segments from the bucket", new(a.options.Node.RemovalProblem()))
 	health.Damaged, health.Findings = m.DamagedChunks, m.Findings
 	if m.Newest != nil {
 		if health.Newest = m.Newest.Name; m.Newest.NotPruned != "" {

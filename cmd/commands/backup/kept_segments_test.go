@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -152,8 +153,13 @@ func TestNoSegmentIsRemovedWhileABackupCannotBeRead(t *testing.T) {
 		time.Sleep(afterGrace)
 		c.upload("orders", 0, 10, 20)
 		c.hasSegments("orders", 0, 10)
+		const problem = "cannot remove expired segments"
+		says(t, c.problemsAt(1), problem, name)
 		c.must(os.Remove(c.files("/backups/" + name)[0]))
 		time.Sleep(afterGrace)
+		if got := c.problemsAt(1); strings.Contains(got, problem) {
+			t.Errorf("got %q without the damaged backup", got)
+		}
 		c.hasSegments("orders", 10)
 	})
 }

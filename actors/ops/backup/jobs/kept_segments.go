@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/storage/archive"
@@ -99,9 +100,15 @@ func (n *Node) KeptSegments(ctx context.Context, id [16]byte) (archive.Kept, err
 			return archive.KeepAll, nil
 		}
 	}
-	backups, err := n.coveredOffsets(ctx, id)
+	all, err := n.recentOffsets(ctx)
 	if err != nil {
 		return nil, err
+	}
+	var backups [][]Range
+	for _, topics := range all {
+		if topics[id] != nil {
+			backups = append(backups, topics[id])
+		}
 	}
 	deleted := i.TopicByID(id) == nil
 	return func(partition int32, object archive.SegmentObject) bool {
@@ -115,9 +122,48 @@ func (n *Node) KeptSegments(ctx context.Context, id [16]byte) (archive.Kept, err
 	}, nil
 }
 
-// coveredOffsets returns the result of tieredOffsets for a topic in each retained backup that covers it. The
-// backups of earlier clusters are never pruned, so they count only for remote.backup_retention.
-func (n *Node) coveredOffsets(ctx context.Context, id manifest.TopicID) (backups [][]Range, err error) {
+// listingsPerGrace bounds how often a node lists the backups for its cleanups. A segment is unused for
+// remote.grace before it is removed, so a much younger listing has the backups that need it.
+const listingsPerGrace = 20
+
+// keptListing is a result of coveredOffsets, which all cleanups of a node share.
+type keptListing struct {
+	began   time.Time
+	backups []map[manifest.TopicID][]Range
+	err     error // says which backup cannot be read
+}
+
+// recentOffsets is coveredOffsets, but takes a recent result if there is one.
+func (n *Node) recentOffsets(ctx context.Context) ([]map[manifest.TopicID][]Range, error) {
+	now := n.Env.Now()
+	if last := n.Store.kept.Load(); last != nil && now.Sub(last.began).Abs() < n.Grace()/listingsPerGrace {
+		return last.backups, last.err
+	}
+	backups, err := n.coveredOffsets(ctx)
+	if err == nil || isUnreadable(err) || errors.Is(err, manifest.ErrNewer) {
+		n.Store.kept.Store(&keptListing{now, backups, err})
+	}
+	return backups, err
+}
+
+// RemovalProblem returns which unreadable backup has stopped the removal of segments, or nil.
+func (n *Node) RemovalProblem() error {
+	if last := n.Store.kept.Load(); last != nil {
+		return last.err
+	}
+	return nil
+}
+
+// RecheckRemoval ends the RemovalProblem if the backup is repaired or gone. No further cleanup may be due.
+func (n *Node) RecheckRemoval(ctx context.Context) {
+	if n.RemovalProblem() != nil {
+		_, _ = n.recentOffsets(ctx) // The problem stays after any error.
+	}
+}
+
+// coveredOffsets returns the result of tieredOffsets for each retained backup. The backups of earlier
+// clusters are never pruned, so they count only for remote.backup_retention.
+func (n *Node) coveredOffsets(ctx context.Context) (backups []map[manifest.TopicID][]Range, err error) {
 	ownership, err := n.Store.prefix.ReadOwnership(ctx)
 	if err != nil {
 		return nil, err
@@ -141,8 +187,8 @@ func (n *Node) coveredOffsets(ctx context.Context, id manifest.TopicID) (backups
 			return nil, fmt.Errorf("%s was pruned while the backups were read: %w", one.Name, err)
 		case err != nil:
 			return nil, fmt.Errorf("it is not known which segments %s needs; repair or remove it: %w", one.Name, err)
-		case needed.tiered[id] != nil:
-			backups = append(backups, needed.tiered[id])
+		default:
+			backups = append(backups, needed.tiered)
 		}
 	}
 	return backups, nil

@@ -49,6 +49,7 @@ type Node struct {
 	Topics func() string                // remote.backup_topics
 
 	Retention func() manifest.Retention
+	Grace     func() time.Duration           // remote.grace
 	FirstUser func() (name, password string) // access.first_user of this node
 }
 

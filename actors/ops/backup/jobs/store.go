@@ -37,6 +37,8 @@ type Store struct {
 	references sync.Map               // stored → *references
 	last       atomic.Pointer[stored] // the newest backup, as last listed or written
 
+	kept atomic.Pointer[keptListing]
+
 	findings   atomic.Pointer[findings] // as last read or written
 	distrusted sync.Map                 // string → bool: damaged chunks that the findings may lack
 
