@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"math/rand/v2"
+	"path"
 	"strings"
 	"syscall"
 	"time"
@@ -28,11 +29,13 @@ type disk struct {
 	foreign int64                  // bytes of other programs; with any, the disk has sharedDiskBytes
 	faulted bool                   // a fault has hit this process, which may therefore shut down
 
+	walWrites map[string]int64 // the position of the last write to each WAL, by its folder
+
 	further diskFault
 	written func(name string) // is called for a write to the mount point of further
 }
 
-func newDisk() *disk { return &disk{mem: vfs.NewMem()} }
+func newDisk() *disk { return &disk{mem: vfs.NewMem(), walWrites: map[string]int64{}} }
 
 // begin hands the disk to a new process and fences off earlier ones.
 func (d *disk) begin() {
@@ -70,6 +73,9 @@ func (d *disk) inject(op vfs.Op) error {
 	switch op.Kind {
 	case vfs.OpRead, vfs.OpOpen, vfs.OpList, vfs.OpStat, vfs.OpFree:
 		return nil
+	}
+	if op.Kind == vfs.OpWrite && (path.Ext(op.Name) == ".wal" || path.Ext(op.Name) == ".spare") {
+		d.walWrites[path.Dir(op.Name)] = op.Offset // The active file was opened as a spare.
 	}
 	if op.Kind == vfs.OpSync && d.onSync != nil {
 		d.onSync()

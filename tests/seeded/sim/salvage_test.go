@@ -120,7 +120,7 @@ func (r *salvageRun) damageNodes(nodes []*node) {
 }
 
 // lastWriteBytes is more than the frames that one fsync covers in these runs, and the block before them.
-const lastWriteBytes = 24 << 10
+const lastWriteBytes = 16 << 10
 
 // damageWAL damages one of the two newest files in the WAL of a shard. The last write is only cut, since other
 // damage to it cannot be told from a power failure.
@@ -142,10 +142,11 @@ func (n *node) damageWAL(shard int32) {
 	fault := []damage.Fault{damage.Cut, damage.ZeroedBlock, damage.FlippedBit}[random.IntN(3)]
 	if written > 0 {
 		position := random.Int64N(written)
-		if at == len(names)-1 && written-position < lastWriteBytes {
+		// A recycled file has old bytes after its last write.
+		if at == len(names)-1 && n.disk.walWrites[dir]-position < lastWriteBytes {
 			fault = damage.Cut
 		}
-		n.world.log("node %d: %s in %s at %d", n.id, fault, name, position)
+		n.world.log("node %d: %s in %s at %d, last written at %d", n.id, fault, name, position, n.disk.walWrites[dir])
 		(&damage.Disk{Mem: n.disk.mem}).Apply(fault, name, position, random)
 	}
 }
