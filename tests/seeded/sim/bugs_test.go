@@ -46,13 +46,13 @@ type bug struct {
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
 var bugs = []bug{
 	{name: "no fsync", within: 20, lie: inLog},
-	{name: "vote forgotten", within: 200, skip: 55, tamper: forgetVote},
+	{name: "vote forgotten", within: 200, skip: 181, tamper: forgetVote},
 	{name: "deleted user kept", within: 20, skip: 6, logins: true, tamper: keepDeleted()},
 	{name: "target offset ignored", within: 20, inRegistry: "belongs to a different schema", tamper: dropTargetOffset},
 	{name: "stale schemas read", within: 20, inRegistry: "is missing", tamper: skipConfirmation},
-	{name: "lost offsets used again", within: 60, skip: 1, inSalvage: "inconsistent offsets",
+	{name: "lost offsets used again", within: 60, skip: 3, inSalvage: "inconsistent offsets",
 		tamper: alterRecovery(func(r *controller.Reconfiguration) { r.Skips = false })},
-	{name: "loss not reported", within: 60, skip: 1, inSalvage: "unreported loss",
+	{name: "loss not reported", within: 60, skip: 3, inSalvage: "unreported loss",
 		tamper: alterRecovery(func(r *controller.Reconfiguration) { r.Unclean = false })},
 }
 

@@ -23,7 +23,7 @@ func init() {
 			plant: func(on bool) { planted.GiveUpLiving = on }},
 		bug{name: "aborted by their markers", within: 60, skip: 2, linger: 2 * time.Second,
 			plant: func(on bool) { planted.MarkerOrder = on }},
-		bug{name: "scratch used early", within: 100, skip: 78, plant: func(on bool) { planted.ScratchEarly = on }},
+		bug{name: "scratch used early", within: 100, skip: 8, plant: func(on bool) { planted.ScratchEarly = on }},
 		bug{name: "partition given away early", within: 20, plant: func(on bool) { planted.GiveAwayEarly = on }},
 		bug{name: "records in hand passed", within: 60, skip: 5, breaks: shares.Lost, plant: func(on bool) { planted.PassHeld = on }},
 		bug{name: "locks end together", within: 60, skip: 3, breaks: shares.Shared, plant: func(on bool) { planted.EndAllLocks = on }},
