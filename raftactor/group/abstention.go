@@ -76,7 +76,8 @@ func hasOtherMembers(s wal.State) bool {
 		return true
 	}
 	conf, err := latestConf(s)
-	return err != nil || len(conf.GetVoters()) != 1 || isChanging(conf)
+	// Without the checkpoint's membership, an entry that adds a voter would show that one as the only one.
+	return err != nil || len(s.Checkpoint.ConfState) == 0 || len(conf.GetVoters()) != 1 || isChanging(conf)
 }
 
 // latestConf returns the membership after all entries of a state.

@@ -243,6 +243,19 @@ func TestTheLostEntriesOfALearnerOfTwoVotersMayHaveItsLastTerm(t *testing.T) {
 	}
 }
 
+func TestAnAddedVoterIsNotTheOnlyOneIfTheCheckpointIsLost(t *testing.T) {
+	add, _ := proto.Marshal(&raftpb.ConfChangeV2{
+		Changes: []*raftpb.ConfChangeSingle{{Type: raftpb.ConfChangeAddNode.Enum(), NodeId: new(uint64(3))}},
+	})
+	state, replicated := Salvaged(wal.InspectedGroup{
+		State: wal.State{Entries: []wal.Entry{{Term: 2, Index: 42, Type: uint8(raftpb.EntryConfChangeV2), Data: add}}},
+		Last:  42, Uncertain: true, BaseLost: true, Holes: []wal.Hole{{First: 1, Last: 41}},
+	})
+	if !replicated || len(state.Entries) > 0 {
+		t.Errorf("got %+v, replicated %t; want an empty replica among others", state, replicated)
+	}
+}
+
 func TestSalvagesLoseOnlyWhatIsReported(t *testing.T) {
 	seed, runs := newSeed(t), max(*salvageSeeds, 24)
 	for i := range uint64(runs) {
