@@ -72,6 +72,7 @@ type Config struct {
 	ReserveBytes    int64         // free space below which janitor.Space is Low; 0: almost none
 	Incarnation     func() uint64 // see wal.Options; for tests
 	SlowSync        time.Duration // see walactor.Config; for tests
+	ProbeInterval   time.Duration // see walactor.Config
 }
 
 // Spec says how to make the actor.
@@ -199,7 +200,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	latency, replay, dropped := &walactor.Latency{Appends: s.shared.Appends()}, log.ReplayFiles(), log.Dropped()
 	s.wal = c.Spawn(nameWAL, s.timed(c, nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
-		SlowSync: s.config.SlowSync, Latency: latency,
+		SlowSync: s.config.SlowSync, ProbeInterval: s.config.ProbeInterval, Latency: latency,
 	})))
 	s.supervise(c, nameJanitor, s.timed(c, nameJanitor, janitor.Spec(janitor.Config{
 		Log:             s.childLog(c, nameJanitor),

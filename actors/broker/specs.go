@@ -39,6 +39,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
+// diskProbeInterval is how often a shard without writes touches its disk, so that the status notices a hang.
+const diskProbeInterval = 10 * time.Second
+
 func (r *resources) storageSpec() kit.Spec { return storage.Spec(r.storageConfig()) }
 
 func (r *resources) storageConfig() storage.Config {
@@ -61,6 +64,7 @@ func (r *resources) storageConfig() storage.Config {
 		Claims:          partition.Claims,
 		ReserveBytes:    int64(settings.Storage.ReserveBytes),
 		SlowSync:        r.options.SlowSync,
+		ProbeInterval:   diskProbeInterval,
 		Opened:          r.events,
 		Log:             r.options.Log,
 	}

@@ -22,8 +22,6 @@ const (
 	maxSubscribers = 16
 	// proofDelay is how soon after its last write an idle log proves that the write was complete.
 	proofDelay = 100 * time.Millisecond
-	// probeInterval is the time between two probes of a disk that gets no appends.
-	probeInterval = 10 * time.Second
 )
 
 // Config has the settings of the actor. The log belongs to it: nobody else may use it, and the actor closes
@@ -36,7 +34,9 @@ type Config struct {
 	// SlowSync is the fsync latency above which the WAL writes the next frame while the last one syncs. The
 	// default is 500 µs. A negative value always overlaps them.
 	SlowSync time.Duration
-	Latency  *Latency // may be nil
+	// ProbeInterval is the time between two probes of a disk that gets no appends. With 0 there are none.
+	ProbeInterval time.Duration
+	Latency       *Latency // may be nil
 }
 
 // hangPolicy never fences, because a write cannot be taken back. Package health compares the wait with that
@@ -68,7 +68,8 @@ type walActor struct {
 	delay       frameDelay
 	inflight    inflightFrames
 	proof       kit.Timer // sends proveDurable; nil while the last frame is proven
-	probedFrame uint64    // the last frame at the time of the previous probeDisk
+	probeEvery  time.Duration
+	probedFrame uint64 // the last frame at the time of the previous probeDisk
 	loads       loads
 	refused     map[wal.GroupID]error // groups that must Load before they append again
 	generations generations
@@ -85,6 +86,7 @@ func newActor(c Config, metrics *metrics) *walActor {
 		metrics:     metrics,
 		stall:       newStallWatch(c.Log),
 		inflight:    newInflightFrames(c.SlowSync),
+		probeEvery:  c.ProbeInterval,
 		refused:     map[wal.GroupID]error{},
 		generations: generations{of: map[wal.GroupID]uint64{}},
 	}
@@ -112,7 +114,9 @@ func (a *walActor) Receive(c *kit.Context) {
 func (a *walActor) onStarted(c *kit.Context) {
 	a.sequence, a.lacks = a.wal.Sequence(), a.wal.Lacks()
 	a.metrics.show(a.wal.Stats())
-	c.Every(probeInterval, probeDisk{})
+	if a.probeEvery > 0 {
+		c.Every(a.probeEvery, probeDisk{})
+	}
 	c.Log().Info().Int("groups", len(a.wal.Groups())).Msg("write-ahead log is open")
 }
 

@@ -43,8 +43,8 @@
 // entries. Load ends this. Checkpoints and removals are always accepted, since they free space.
 //
 // A timer outside of the actor logs a turn or a pipelined fsync that takes longer than a second, while it is
-// still going on. An idle log writes and fsyncs one page every ten seconds, so a disk that hangs or fails is
-// found without any append.
+// still going on. With Config.ProbeInterval an idle log writes and fsyncs one page, so a disk that hangs or
+// fails is found without any append.
 //
 // This package is not part of the supported API.
 package walactor
