@@ -19,7 +19,8 @@ type Orphan struct {
 const (
 	reasonNotRestored = "an earlier cluster wrote it, and this cluster does not have its topic"
 	reasonNotAdopted  = "an earlier cluster wrote it, and the restore did not adopt it; it may be the only copy"
-	reasonAbandoned   = "it was uploaded before this cluster went back to an older state"
+	// ReasonAbandoned is also what a clone says of the newer segments of its original.
+	ReasonAbandoned = "it was uploaded before this cluster went back to an older state"
 )
 
 // Orphans returns the orphans of all topics, in the order in which to remove them. ownership must be that of
@@ -63,7 +64,7 @@ func (v *Inventory) Orphans(topicExists bool) (orphans []Orphan) {
 		switch {
 		case v.Owns(object.ID), object.ID.Owner > v.owner:
 		case object.ID.Owner == v.owner:
-			orphans = append(orphans, Orphan{object.Object, reasonAbandoned})
+			orphans = append(orphans, Orphan{object.Object, ReasonAbandoned})
 		case v.HasAdoption():
 			orphans = append(orphans, Orphan{object.Object, reasonNotAdopted})
 		case !topicExists:

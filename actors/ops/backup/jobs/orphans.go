@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/storage/archive"
 )
 
@@ -63,9 +65,33 @@ func (n *Node) Orphans(ctx context.Context, remove string, progress Progress) (*
 	if err := n.checkIndependent(ctx, i, ownership, backups); err != nil {
 		return nil, fmt.Errorf("nothing was removed: %w", err)
 	}
+	if err := n.awaitOriginal(ctx, found.Objects, progress); err != nil {
+		return nil, fmt.Errorf("nothing was removed: %w", err)
+	}
 	progress("removing objects", 0, 0)
 	found.Removed = true
 	return found, n.Store.remove(ctx, names, 1)
+}
+
+// maxRefusalTime is twice the longest interval at which a node looks for its clones.
+const maxRefusalTime = time.Minute
+
+// awaitOriginal gives the original of this node the time to refuse it as a clone. To a clone, all that the
+// original has uploaded since the copy looks abandoned.
+func (n *Node) awaitOriginal(ctx context.Context, orphans []Orphan, progress Progress) error {
+	if !slices.ContainsFunc(orphans, func(o Orphan) bool { return o.Reason == archive.ReasonAbandoned }) {
+		return nil
+	}
+	wait := maxRefusalTime
+	if grace := n.Grace(); grace >= 0 {
+		wait = min(wait, grace)
+	}
+	progress("making sure that no other process uses the objects", 0, 0)
+	if err := backoff.Sleep(ctx, wait); err != nil {
+		return err
+	}
+	_, err := n.Store.prefix.Confirm(ctx)
+	return err
 }
 
 // findOrphans returns the orphans in the order of their removal: what refers to an object goes before it.
