@@ -14,13 +14,16 @@ type Commit struct {
 	Old         uint64 // the leader's entries up to this index are old; see ages
 }
 
-// Flags in the Vote field of a MsgAppResp, which raft does not use. Older versions set none and ignore them.
+// Flags in the Vote field of a response, which raft does not use. Older versions set none and ignore them.
 // Since each acknowledgement has them, a leader also notices a peer that has gone back to an older version.
 const (
 	// flagTakesCommits says that the sender understands Commit, and needs no heartbeats while it is healthy.
 	flagTakesCommits = 1 << iota
 	// flagWakesLeader marks the message of wakeLeader, which acknowledges nothing new.
 	flagWakesLeader
+	// flagAwaitsAppend marks the response to a heartbeat of a follower that has had no append from its leader
+	// since it started. A late acknowledgement of its previous process may have ended the leader's probe.
+	flagAwaitsAppend
 )
 
 // takesCommits is shared by all acknowledgements, and never changes.
@@ -56,6 +59,8 @@ func (c *Core) send(m *raftpb.Message) {
 	switch kind := m.GetType(); {
 	case kind == raftpb.MsgHeartbeatResp && len(m.GetContext()) > 0: // to the heartbeat of followCommit
 		return
+	case kind == raftpb.MsgHeartbeatResp && !c.caughtUp.announced && c.caughtUp.term < m.GetTerm():
+		m.Vote = new(uint64(flagAwaitsAppend))
 	case IsWitness(m.GetTo()) && fromLeader(kind) && kind != raftpb.MsgHeartbeat:
 		c.sendWitness(m)
 		return

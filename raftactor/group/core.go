@@ -329,6 +329,9 @@ func (c *Core) noteSender(m *raftpb.Message) {
 		c.heardLeader()
 		c.followAge(m)
 	case c.leading:
+		if m.GetType() == raftpb.MsgHeartbeatResp && m.GetVote()&flagAwaitsAppend != 0 {
+			c.probe(m.GetFrom())
+		}
 		c.commitNotifier.noteResponse(m)
 		c.noteActivity()
 	}

@@ -73,8 +73,12 @@ func (s Stall) Describe(name string) string {
 		return "has lost recent entries of " + name + ", which continues without them once its replicas and " +
 			"the controller run, and all nodes have this version"
 	}
-	return "has lost recent entries of " + name + " that no other replica has: stop this node, and run " +
-		"chronik-server storage salvage --give-up " + name
+	advice := "stop this node, and run chronik-server storage salvage --give-up " + name
+	if name == "meta" { // The lost entries may have added replicas, which this one cannot ask.
+		return "has lost recent entries of meta that no other replica has offered: start all other nodes; " +
+			"if they run or are gone, and this stays, " + advice
+	}
+	return "has lost recent entries of " + name + " that no other replica has: " + advice
 }
 
 // remnant returns nil unless this replica is salvaged and no leader has appended to its log since.

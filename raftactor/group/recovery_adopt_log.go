@@ -25,6 +25,12 @@ import (
 // For raft this is one log that continues in a later term with other voters. No member of the former group
 // can interfere, since messages carry their group id. The initial voters must be so few that the first leader
 // needs all their votes, or it might lack an entry that another one knows to be committed.
+//
+// The end of the adopted log stays at its offsets, even if it is not known to be committed. For example, A
+// leads and stores entry 6. Either B stores it too and A acknowledges it, or B and C elect another leader and
+// commit their own entry 6. If B and C then lose that part of their WALs, both histories leave the same three
+// disks. Keeping A's entry puts an unacknowledged record at a lost offset in the second history. Dropping or
+// moving it would take an acknowledged record from its offset in the first, which is far more common.
 
 // adoptLog adopts the log of a former group, or tries the next older group if the WAL has no data of this
 // one.

@@ -176,10 +176,6 @@ func (c *salvagedCluster) recover() {
 		}
 	}
 	c.heal()
-	// A response of a follower's previous process can end the leader's probe. That follower then learns only
-	// from the next entry that it has caught up.
-	c.proposeEverywhere()
-	c.heal()
 	c.verify()
 }
 
