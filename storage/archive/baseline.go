@@ -16,6 +16,8 @@ type Baseline struct {
 	// backup does not cover the partition.
 	Owner, Group uint32
 	Saved        protocol.Offset
+	// Last is the newest segment that the partition had, if the backup covers it and names that segment.
+	Last partitionlog.RemoteID
 
 	// If Limited is set, the partition adopts no segment that ends after Limit. Inspect still finds those.
 	Limited bool
@@ -31,6 +33,31 @@ func (b Baseline) Adopts(id partitionlog.RemoteID) bool {
 // earlier one.
 func (b Baseline) compareWriter(id partitionlog.RemoteID) int {
 	return cmp.Or(cmp.Compare(id.Owner, b.Owner), cmp.Compare(id.Group, b.Group))
+}
+
+// reinstate undoes the abandonment of the segments that the backup continues, and leaves out those that have
+// replaced them. That is so if it was made before its cluster went back to an older copy, or by a cluster
+// that was restored from such a backup.
+func (b Baseline) reinstate(ids []partitionlog.RemoteID, lists []SegmentList,
+) ([]partitionlog.RemoteID, []SegmentList) {
+	adopters := map[partitionlog.RemoteID]uint32{}
+	for _, list := range lists {
+		if list.Kind == Adopted && (b.Owner == 0 || list.Owner <= b.Owner) {
+			for _, id := range list.Segments {
+				adopters[id] = max(adopters[id], list.Owner)
+			}
+		}
+	}
+	var kept []SegmentList
+	for _, list := range lists {
+		isContinued := func(id partitionlog.RemoteID) bool { return id == b.Last || adopters[id] > list.Owner }
+		if list.Kind == Abandoned && slices.ContainsFunc(list.Segments, isContinued) {
+			ids = slices.DeleteFunc(ids, list.replacements())
+		} else {
+			kept = append(kept, list)
+		}
+	}
+	return ids, kept
 }
 
 // compatible leaves out the segments that may have other records at the offsets of the backup's own: those of

@@ -57,21 +57,30 @@ func adoptionEnd(lists []SegmentList, owner uint32) protocol.Offset {
 // others in their place. Until then they are the newest records that a restore can get.
 func withoutAbandoned(ids []partitionlog.RemoteID, lists []SegmentList) []partitionlog.RemoteID {
 	for _, list := range lists {
-		if list.Kind != Abandoned {
-			continue
-		}
-		listed, base := map[partitionlog.RemoteID]bool{}, protocol.Offset(math.MaxInt64)
-		for _, id := range list.Segments {
-			listed[id], base = true, min(base, id.Base)
-		}
-		replaces := func(id partitionlog.RemoteID) bool {
-			return id.Owner == list.Owner && id.End > base && !listed[id]
-		}
-		if slices.ContainsFunc(ids, replaces) {
-			ids = slices.DeleteFunc(ids, func(id partitionlog.RemoteID) bool { return listed[id] })
+		if list.Kind == Abandoned && slices.ContainsFunc(ids, list.replacements()) {
+			ids = slices.DeleteFunc(ids, list.members())
 		}
 	}
 	return ids
+}
+
+// members returns a test for the segments of a list.
+func (l SegmentList) members() func(partitionlog.RemoteID) bool {
+	listed := make(map[partitionlog.RemoteID]bool, len(l.Segments))
+	for _, id := range l.Segments {
+		listed[id] = true
+	}
+	return func(id partitionlog.RemoteID) bool { return listed[id] }
+}
+
+// replacements returns a test for the segments that the owner of a list has uploaded in the place of the
+// abandoned ones.
+func (l SegmentList) replacements() func(partitionlog.RemoteID) bool {
+	isListed, base := l.members(), protocol.Offset(math.MaxInt64)
+	for _, id := range l.Segments {
+		base = min(base, id.Base)
+	}
+	return func(id partitionlog.RemoteID) bool { return id.Owner == l.Owner && id.End > base && !isListed(id) }
 }
 
 // Covers reports whether segments with ascending ends have all offsets of another one.

@@ -66,8 +66,8 @@ func Inspect(ctx context.Context, b bucket.Bucket, ownership Ownership,
 			}
 		}
 	}
-	compatible := backup.compatible(slices.Collect(maps.Keys(ids)), lists)
-	found, err := in.examineAll(ctx, newestHistory(compatible, lists))
+	continued, lists := backup.reinstate(slices.Collect(maps.Keys(ids)), lists)
+	found, err := in.examineAll(ctx, newestHistory(backup.compatible(continued, lists), lists))
 	for id := range ids {
 		if backup.Owner != 0 && backup.compareWriter(id) > 0 {
 			found.Later = append(found.Later, id)

@@ -171,7 +171,10 @@ func (l *Leader) open(p Partition) (*leaderLog, error) {
 func uploadsOf(segments []partitionlog.RemoteSegment) *manifest.Uploads {
 	u := &manifest.Uploads{MaxTimestamp: -1}
 	if len(segments) > 0 {
-		u.FirstTimestamp = segments[0].MaxTimestamp
+		last := segments[len(segments)-1]
+		u.FirstTimestamp, u.Last = segments[0].MaxTimestamp, manifest.SegmentID{
+			Base: int64(last.Base), End: int64(last.End), Owner: last.Owner, Group: last.Group, Unique: last.Unique,
+		}
 	}
 	for _, s := range segments {
 		u.MaxTimestamp = max(u.MaxTimestamp, s.MaxTimestamp)

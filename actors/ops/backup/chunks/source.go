@@ -78,6 +78,38 @@ func (s *Source) Newer(ctx context.Context, b bucket.Bucket, from int64, cut *ma
 	return records, transactional, err
 }
 
+// Contradicts reports whether a segment has other records than a chunk, by the last batch of the chunk that
+// lies in the segment. A batch that has lost records proves nothing. Its errors are those of Read.
+func (s *Source) Contradicts(ctx context.Context, b bucket.Bucket, chunk *Source) (bool, error) {
+	isWhole := func(b batch.Batch) bool { return b.Count() > b.LastOffsetDelta() }
+	saved := manifest.Fingerprint{Offset: -1}
+	err := chunk.Read(ctx, b, s.Start, func(batches []batch.Batch) error {
+		for _, next := range batches {
+			if isWhole(next) && int64(next.BaseOffset()) < s.End && int64(next.NextOffset()) > s.Start {
+				saved = fingerprintOf(next)
+			}
+		}
+		return nil
+	})
+	if err != nil || saved.Offset < 0 {
+		return false, err
+	}
+	differs, errCompared := true, errors.New("the rest of the segment is not needed")
+	err = s.Read(ctx, b, min(saved.Offset, s.End-1), func(batches []batch.Batch) error {
+		for _, next := range batches {
+			if found := fingerprintOf(next); found.Offset >= saved.Offset {
+				differs = found.Offset > saved.Offset || isWhole(next) && found != saved
+				return errCompared
+			}
+		}
+		return nil
+	})
+	if errors.Is(err, errCompared) {
+		err = nil
+	}
+	return differs && err == nil, err
+}
+
 // readCommitted is Read for batches that keep their producers.
 func (s *Source) readCommitted(ctx context.Context, b bucket.Bucket, from int64, fn func([]batch.Batch) error,
 ) error {

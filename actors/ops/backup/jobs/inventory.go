@@ -141,7 +141,10 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 	v.found.Later = slices.DeleteFunc(v.found.Later, func(id partitionlog.RemoteID) bool {
 		return resumed && id.Owner == r.ownership.Owner
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return r.leaveOutReplacements(ctx, v)
 }
 
 func (r *restore) addSegments(v *inventory) {
@@ -152,8 +155,7 @@ func (r *restore) addSegments(v *inventory) {
 	for _, segment := range v.found.Segments {
 		source := chunks.SegmentSource(r.ownership.Root, v.origin(), segment)
 		if isNewerThan(segment, v.was.Uploads) {
-			v.addProblem(source.Range, source.Name+" has newer records than the backup had at these offsets, "+
-				"because the cluster has gone back to an older state since")
+			v.addProblem(source.Range, source.Name+hasReplacedRecords)
 			continue
 		}
 		if cut != nil && source.End > cut.Stable() {
@@ -185,12 +187,6 @@ func (r *restore) addSegments(v *inventory) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
 		}
 	}
-}
-
-// isNewerThan reports whether a segment lies within the uploads of a backup, and cannot be a part of them.
-func isNewerThan(segment partitionlog.RemoteSegment, uploads *manifest.Uploads) bool {
-	return uploads != nil && segment.MaxTimestamp > uploads.MaxTimestamp &&
-		len(without([]Range{{Start: int64(segment.Base), End: int64(segment.End)}}, uploads.Ranges)) == 0
 }
 
 // followsKeptSegments reports whether some offsets from after the backup may be a gap that retention leaves

@@ -68,6 +68,18 @@ type Uploads struct {
 	MaxTimestamp int64   `json:"max_timestamp"`
 	// FirstTimestamp is the largest one in the first segment, which retention.ms removes first.
 	FirstTimestamp int64 `json:"first_timestamp"`
+	// Last is the newest segment; older backups lack it. A cluster that goes back to an older copy uploads other
+	// segments with the same offsets, and this one tells which of them belong to the backup.
+	Last SegmentID `json:"last,omitzero"`
+}
+
+// SegmentID has the parts of the name of a segment's objects.
+type SegmentID struct {
+	Base   int64  `json:"base"`
+	End    int64  `json:"end"`
+	Owner  uint32 `json:"owner"`
+	Group  uint32 `json:"group"`
+	Unique uint32 `json:"unique"`
 }
 
 // AllChunks returns the chunks of r, which may be nil.
