@@ -40,17 +40,13 @@ func (b Baseline) compareWriter(id partitionlog.RemoteID) int {
 // that was restored from such a backup.
 func (b Baseline) reinstate(ids []partitionlog.RemoteID, lists []SegmentList,
 ) ([]partitionlog.RemoteID, []SegmentList) {
-	adopters := map[partitionlog.RemoteID]uint32{}
-	for _, list := range lists {
-		if list.Kind == Adopted && (b.Owner == 0 || list.Owner <= b.Owner) {
-			for _, id := range list.Segments {
-				adopters[id] = max(adopters[id], list.Owner)
-			}
-		}
-	}
+	adoption := b.lastAdoption(ids, lists)
+	isAdopted := adoption.members()
 	var kept []SegmentList
 	for _, list := range lists {
-		isContinued := func(id partitionlog.RemoteID) bool { return id == b.Last || adopters[id] > list.Owner }
+		isContinued := func(id partitionlog.RemoteID) bool {
+			return id == b.Last || isAdopted(id) && adoption.Owner > list.Owner
+		}
 		if list.Kind == Abandoned && slices.ContainsFunc(list.Segments, isContinued) {
 			ids = slices.DeleteFunc(ids, list.replacements())
 		} else {
@@ -58,6 +54,24 @@ func (b Baseline) reinstate(ids []partitionlog.RemoteID, lists []SegmentList,
 		}
 	}
 	return ids, kept
+}
+
+// lastAdoption returns the newest adoption up to the backup. Without a backup, that of an owner which has
+// uploaded nothing does not count.
+func (b Baseline) lastAdoption(ids []partitionlog.RemoteID, lists []SegmentList) (last SegmentList) {
+	owner := b.Owner
+	for _, id := range ids {
+		if b.Owner == 0 {
+			owner = max(owner, id.Owner)
+		}
+	}
+	for _, list := range lists {
+		isNewer := cmp.Or(cmp.Compare(list.Owner, last.Owner), cmp.Compare(list.Group, last.Group)) > 0
+		if list.Kind == Adopted && list.Owner <= owner && isNewer {
+			last = list
+		}
+	}
+	return last
 }
 
 // compatible leaves out the segments that may have other records at the offsets of the backup's own: those of

@@ -104,7 +104,9 @@ func TestAnInspectionHasTheReadableSegmentsOfTheNewestHistory(t *testing.T) {
 		"reused and expired":       {"10-20-1-5 adopted/2/10 30-40-2-3", "30-40-2-3"},
 		"a restore came too early": {"0-10-1-5 10-20-1-5 adopted/2/10/0-10-1-5", "0-10-1-5 10-20-1-5"},
 		"abandoned and replaced":   {"0-10-1-5 10-20-1-5 abandoned/1/0/10-20-1-5 10-12-1-5", "0-10-1-5 10-12-1-5"},
-		"abandoned and adopted":    {"10-20-1-5 abandoned/1/0/10-20-1-5 10-12-1-5 adopted/2/20/10-20-1-5", "10-20-1-5"},
+		"abandoned and adopted":    {"10-20-1-5 abandoned/1/0/10-20-1-5 10-12-1-5 adopted/2/20/10-20-1-5 20-30-2-3", "10-20-1-5 20-30-2-3"},
+		"adopted in a trial":       {"10-20-1-5 abandoned/1/0/10-20-1-5 10-12-1-5 adopted/2/20/10-20-1-5", "10-12-1-5"},
+		"adopted and given up":     {"10-20-1-5 abandoned/1/0/10-20-1-5 10-12-1-5 adopted/2/20/10-20-1-5 adopted/3/12/10-12-1-5 12-14-3-3", "10-12-1-5 12-14-3-3"},
 		"abandoned, not replaced":  {"0-10-1-5 10-20-1-5 abandoned/1/0/10-20-1-5", "0-10-1-5 10-20-1-5"},
 	} {
 		b := bucketWith(t, one.objects)

@@ -71,6 +71,8 @@ func TestABackupWhoseSegmentsWereRemovedAsOrphansTakesNoOthers(t *testing.T) {
 func TestABackupKeepsItsChunksWhenTheClusterGoesBack(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c, onCopy := forkAt(t)
+		c.set("orders", "local.retention.ms", "-2")
+		c.set("orders", "remote.backup.enable", "true")
 		c.set("orders", "remote.log.copy.disable", "true")
 		c.write("orders", 0, 10, 20)
 		written := c.backup()

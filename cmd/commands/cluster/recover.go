@@ -65,6 +65,7 @@ func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err er
 		if err := storeRecovery(stopped, forced); err != nil {
 			return err
 		}
+		noteDowngrade(out, stored.Image, skip)
 		return adopt(stopped.Dir, out)
 	}
 	if err := r.check(others); err != nil {

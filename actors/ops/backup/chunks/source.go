@@ -1,6 +1,7 @@
 package chunks
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -20,6 +21,9 @@ import (
 
 // ErrUnusable says that an object is missing or is not what was uploaded, so reading it again will not help.
 var ErrUnusable = errors.New("cannot be used")
+
+// ErrNothingInCommon says that a chunk has no whole batch within the offsets of a segment.
+var ErrNothingInCommon = errors.New("the objects have no batch in common")
 
 // Source is an object that a restore takes records from: a chunk, or a segment of tiered storage.
 type Source struct {
@@ -79,7 +83,8 @@ func (s *Source) Newer(ctx context.Context, b bucket.Bucket, from int64, cut *ma
 }
 
 // Contradicts reports whether a segment has other records than a chunk, by the last batch of the chunk that
-// lies in the segment. A batch that has lost records proves nothing. Its errors are those of Read.
+// lies in the segment. A batch that has lost records proves nothing. Its errors are ErrNothingInCommon
+// and those of Read.
 func (s *Source) Contradicts(ctx context.Context, b bucket.Bucket, chunk *Source) (bool, error) {
 	isWhole := func(b batch.Batch) bool { return b.Count() > b.LastOffsetDelta() }
 	saved := manifest.Fingerprint{Offset: -1}
@@ -92,7 +97,7 @@ func (s *Source) Contradicts(ctx context.Context, b bucket.Bucket, chunk *Source
 		return nil
 	})
 	if err != nil || saved.Offset < 0 {
-		return false, err
+		return false, cmp.Or(err, ErrNothingInCommon)
 	}
 	differs, errCompared := true, errors.New("the rest of the segment is not needed")
 	err = s.Read(ctx, b, min(saved.Offset, s.End-1), func(batches []batch.Batch) error {

@@ -16,8 +16,8 @@ import (
 //	the backup has   segments [0, 20) and a chunk [20, 30)
 //	the copy has     [0, 10), and then uploads new segments from 10 on
 //
-// The cluster then lists its segments from 10 on as abandoned, and archive.Baseline chooses those. But no list
-// shows a copy that had all segments, or which list belongs to a backup that names no segment. This file
+// The cluster then lists its segments from 10 on as abandoned, and archive.Baseline chooses those. But no
+// list shows a copy that had all segments, or which list belongs to a backup that names no segment. This file
 // covers these two cases.
 
 const hasReplacedRecords = " has newer records than the backup had at these offsets, " +
@@ -40,8 +40,8 @@ func (r *restore) leaveOutReplacements(ctx context.Context, v *inventory) error 
 			chunk := chunks.ChunkSource(r.ownership.Root, v.origin(), saved)
 			differs, err := segment.Contradicts(ctx, r.Store.prefix.Bucket(), &chunk)
 			switch {
-			case errors.Is(err, chunks.ErrUnusable): // It is reported if the restore needs the object.
-				return nil
+			case errors.Is(err, chunks.ErrNothingInCommon), errors.Is(err, chunks.ErrUnusable):
+				continue // An unusable object is reported if the restore needs it.
 			case differs && r.takesOver:
 				v.addProblem(segment.Range, segment.Name+hasReplacedRecords)
 			case differs:

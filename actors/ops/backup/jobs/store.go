@@ -301,7 +301,7 @@ func baselineOf(owner uint32, p manifest.Partition) archive.Baseline {
 	} else if p.Unsaved != "" { // it has no records of its own, but takes none of a later cluster either
 		b.Owner, b.Group, b.Saved = owner, math.MaxUint32, math.MaxInt64
 	}
-	if b.Owner != 0 && p.Uploads != nil {
+	if b.Owner != 0 && p.Uploads != nil && !p.Carried { // The cluster may have gone back since those uploads.
 		last := p.Uploads.Last
 		b.Last = partitionlog.RemoteID{
 			Base: protocol.Offset(last.Base), End: protocol.Offset(last.End),
