@@ -49,7 +49,7 @@ func changeMirror(o Options) http.HandlerFunc {
 		if !readUpTo(w, r, &request, mirrorBytes) {
 			return
 		}
-		if _, err := o.respondOnMirrors(w, r, request); !request.DryRun {
+		if _, err := o.respondOnMirrors(w, r, request); !request.DryRun && request.Action != api.Check {
 			o.Audit(auditCaller(r), request, err)
 		}
 	}

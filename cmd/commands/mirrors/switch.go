@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/cmd/commands/session"
@@ -61,6 +60,7 @@ func (w *switching) confirmAndSend(yes bool, verb, remark string) error {
 		if err := printTopics(w.Session, following); err != nil {
 			return err
 		}
+		w.printNotes()
 		w.Note("%s", remark)
 	}
 	if len(following) > 0 || w.request.Action == api.Remove {
@@ -97,23 +97,28 @@ func (w *switching) awaitWritable() error {
 // Promote is chronik-server mirror promote.
 type Promote struct {
 	Selection
-	Timeout time.Duration `name:"timeout" default:"2m" placeholder:"TIME" help:"Give up after this time, and leave the source in charge (default 2m)."`
-	Yes     bool          `name:"yes" short:"y" help:"Do not ask."`
+	Timeout     time.Duration `name:"timeout" default:"2m" placeholder:"TIME" help:"Give up after this time, and leave the source in charge (default 2m)."`
+	ReadOnlyFor time.Duration `name:"read-only-for" placeholder:"TIME" help:"Give up once the source has been read-only for so long (default 10s). With the value of --timeout, it becomes read-only at once."`
+	DryRun      bool          `name:"dry-run" help:"Only check that nothing would hold up the promotion."`
+	Yes         bool          `name:"yes" short:"y" help:"Do not ask."`
 }
 
-const promoteRemark = "A Chronik source becomes read-only now. Kafka does not, so stop or move its " +
-	"producers first: the promotion waits until it has been quiet for 5 s."
+const promoteRemark = "A Chronik source becomes read-only once the copy has caught up. Kafka does not, so " +
+	"stop or move its producers first: the promotion waits until it has been quiet for 5 s."
 
 // Run returns when the topics are writable, or the promotion has been given up.
 func (p *Promote) Run(s *session.Session) error {
 	request := p.change(api.Promote)
-	request.Timeout = p.Timeout
+	request.Timeout, request.ReadOnlyFor = p.Timeout, p.ReadOnlyFor
 	w, err := beginSwitch(s, request)
 	if err != nil {
 		return err
 	}
 	if err := w.checkPromotable(); err != nil {
 		return err
+	}
+	if p.DryRun {
+		return w.rehearse()
 	}
 	earlier := w.failedOver()
 	if err := w.confirmAndSend(p.Yes, "Promote "+countTopics(len(w.following())), promoteRemark); err != nil {
@@ -142,6 +147,34 @@ func (w *switching) checkPromotable() error {
 			"topics to promote", api.Few(w.mirror.Uncopied))
 	}
 	return nil
+}
+
+// rehearse fails with what a promotion would wait for, and changes nothing.
+func (w *switching) rehearse() error {
+	w.request.Action = api.Check
+	if _, err := w.node.ChangeMirror(w.Context, w.request); err != nil {
+		return err
+	}
+	for _, part := range w.mirror.Parts {
+		if part.Problem != "" && part.Name != api.Schemas {
+			return fmt.Errorf("a promotion would wait: the %s cannot be copied: %s", part.Name, part.Problem)
+		}
+	}
+	for _, topic := range w.following() {
+		if topic.Problem != "" {
+			return fmt.Errorf("a promotion would wait: topic %s: %s", topic.Name, topic.Problem)
+		}
+	}
+	w.printNotes()
+	return report(w.Session, w.result(), "Nothing holds up the promotion of %s. Nothing was changed.",
+		countTopics(len(w.following())))
+}
+
+// printNotes says which groups and users will differ from those of the source.
+func (w *switching) printNotes() {
+	for _, note := range w.mirror.Notes {
+		w.Note("%s", note)
+	}
 }
 
 func (w *switching) failedOver() (names []string) {
@@ -200,107 +233,9 @@ func (w *switching) awaitPromotion(timeout time.Duration) error {
 	return errors.New("the promotion has not ended in time; see mirror status and cluster status")
 }
 
-// Failover is chronik-server mirror failover.
-type Failover struct {
-	Selection
-	Yes bool `name:"yes" short:"y" help:"Do not ask."`
-}
-
-const failoverRemark = "What the source has taken within AGE may be lost, LAG records at least, and open " +
-	"transactions are aborted. If the source runs, use mirror promote."
-
-// Run returns when the topics are writable.
-func (f *Failover) Run(s *session.Session) error {
-	w, err := beginSwitch(s, f.change(api.Failover))
-	if err == nil {
-		err = w.confirmAndSend(f.Yes, "Fail over "+countTopics(len(w.following())), failoverRemark)
-	}
-	if err == nil {
-		err = w.awaitWritable()
-	}
-	if err != nil {
-		return err
-	}
-	if s.JSON {
-		return s.Value(w.result())
-	}
-	return w.printLosses()
-}
-
 // result is the JSON of promote and failover.
 func (w *switching) result() any {
 	return struct {
 		Topics []api.Topic `json:"topics"`
 	}{append([]api.Topic{}, w.topics...)}
-}
-
-// printLosses names each partition that lacks records, has aborted transactions, or was not current.
-func (w *switching) printLosses() error {
-	table, rows := w.Table("TOPIC", "PARTITION", "FORK", "MISSING", "COMPLETE AS OF", "ABORTED"), 0
-	var oldest time.Time
-	for _, topic := range w.topics {
-		for _, p := range topic.Partitions {
-			if p.Fork == nil {
-				table.Row(topic.Name, p.Index, show.Right("0"), "all", "never", "")
-				rows++
-				continue
-			}
-			asOf, missing := "unknown", "unknown"
-			if at := time.UnixMilli(p.Fork.CurrentAt); p.Fork.CurrentAt > 0 {
-				if asOf = at.Format(time.DateTime); oldest.IsZero() || at.Before(oldest) {
-					oldest = at
-				}
-			}
-			if p.Fork.SourceEnd >= 0 {
-				missing = fmt.Sprintf("%d or more", max(p.Fork.SourceEnd-p.Fork.Offset, 0))
-			}
-			if p.Fork.SourceEnd != p.Fork.Offset || p.Fork.AbortedCount > 0 || p.Fork.CurrentAt == 0 {
-				table.Row(topic.Name, p.Index, show.Right(fmt.Sprint(p.Fork.Offset)), missing, asOf, abortedText(&p))
-				rows++
-			}
-		}
-	}
-	err := w.Line("Failed over %s. Clients may write here now.", countTopics(len(w.topics)))
-	if !oldest.IsZero() {
-		err = errors.Join(err, w.Line("Records that the source has taken after %s may be missing.",
-			oldest.Format(time.DateTime+" MST")))
-	}
-	if rows > 0 {
-		err = errors.Join(err, w.Line(""), table.End())
-	}
-	if len(w.topics) > 0 {
-		w.Note("A transaction may be here in some partitions only, so exactly-once applications have to rebuild " +
-			"their state. Keep clients away from the source, and run mirror reverse there when it is back.")
-	}
-	return err
-}
-
-func abortedText(p *api.Partition) string {
-	var all []string
-	for _, transaction := range p.Fork.Aborted {
-		all = append(all, fmt.Sprintf("producer %d from offset %d", transaction.Producer, transaction.First))
-	}
-	return api.Few(append(all, make([]string, p.Fork.AbortedCount-len(all))...))
-}
-
-// Remove is chronik-server mirror remove.
-type Remove struct {
-	Name string `arg:"" name:"name" help:"Name of the mirror."`
-	Yes  bool   `name:"yes" short:"y" help:"Do not ask."`
-}
-
-const removeRemark = "These topics stop following, and become writable as they are, like after " +
-	"mirror failover."
-
-// Run removes the mirror.
-func (r *Remove) Run(s *session.Session) error {
-	w, err := beginSwitch(s, api.Change{Name: r.Name, Action: api.Remove})
-	if err == nil {
-		err = w.confirmAndSend(r.Yes, "Remove the mirror "+r.Name, removeRemark)
-	}
-	if err != nil {
-		return err
-	}
-	return report(s, api.Changed{Topics: w.names}, "Mirror %s is removed. Its topics, ACLs and users stay.",
-		r.Name)
 }

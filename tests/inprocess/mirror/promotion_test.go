@@ -10,12 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// beginPromotion leaves a promotion under way, which something must be holding up.
+// beginPromotion leaves a promotion under way that has sealed the source. Something must be holding it up.
 func (c *cluster) beginPromotion() {
 	c.t.Helper()
 	interrupted, cancel := context.WithTimeout(c.ctx, 3*time.Second)
 	defer cancel()
-	_, err := c.tryWithin(interrupted, "promote m --yes")
+	_, err := c.tryWithin(interrupted, "promote m --yes --read-only-for 2m")
 	c.must(mentions(err, "deadline"))
 }
 

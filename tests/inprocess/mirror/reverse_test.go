@@ -79,13 +79,28 @@ func TestARepeatedReverseSavesTheRestAfterTheLogStartHasMoved(t *testing.T) {
 	})
 }
 
-func TestAGroupThatIsFurtherInTheFormerSourceIsNamed(t *testing.T) {
+func TestARewoundGroupIsRewoundInTheFormerSourceToo(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pair()
-		a.commit("readers", "orders", 2)
+		a.commit("before", "orders", 2)
+		a.commit("after", "orders", 2)
 		b.mirror("promote m --yes")
-		b.commit("readers", "orders", 1)
+		a.commit("own", "orders", 2)
+		b.commit("before", "orders", 1)
 		a.mirror("reverse m --yes --from " + b.seeds())
-		w.eventually(func() error { return mentions(a.status().Notes, "further here", "readers") })
+		b.commit("after", "orders", 0)
+		a.mirror("promote m --yes")
+		got := []string{a.offsetOf("before", "orders"), a.offsetOf("after", "orders"), a.offsetOf("own", "orders")}
+		w.must(same(got, "[1@-1 0@-1 2@-1]"))
+	})
+}
+
+func TestAGroupThatGoesFurtherInTheStandbyIsNamed(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		a.commit("readers", "orders", 1)
+		b.commit("readers", "orders", 2)
+		w.eventually(func() error { return mentions(b.status().Notes, "further here", "readers") })
+		w.must(mentions(b.mirror("promote m --yes"), "further here", "readers"))
 	})
 }

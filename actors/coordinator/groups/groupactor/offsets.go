@@ -63,7 +63,7 @@ func (c *core) takesMirrored(item *CommitItem) bool {
 		return false
 	}
 	own, known := c.offsets.Get(item.TopicPartition)
-	return !known || own.LeaderEpoch == records.MirroredEpoch || own.Offset < item.Offset.Offset ||
+	return !known || own.LeaderEpoch == records.MirroredEpoch || own.Offset <= item.Offset.Offset ||
 		c.topicRecreated(item.TopicPartition, own)
 }
 

@@ -27,6 +27,8 @@ const (
 	DefaultMaxLag = 30 * time.Second
 	// DefaultTimeout is how long a promotion may take.
 	DefaultTimeout = 2 * time.Minute
+	// DefaultReadOnlyFor is how long a promotion may keep its source read-only.
+	DefaultReadOnlyFor = 10 * time.Second
 )
 
 // MaxLag returns how far a mirror may be behind.
@@ -108,6 +110,8 @@ const (
 	Remove   Action = "remove"
 	// Seal makes ordinary topics read-only before their Diverged records are saved. It needs no mirror.
 	Seal Action = "seal"
+	// Check changes nothing in either cluster, and fails with what a promotion would wait for.
+	Check Action = "check"
 )
 
 // Change changes a mirror, or some of its topics. It may be repeated. The response is Changed, and comes once
@@ -119,6 +123,11 @@ type Change struct {
 	Timeout time.Duration `json:"timeout_ns,omitempty"` // of Promote; 0: DefaultTimeout
 	Rate    int64         `json:"rate,omitempty"`       // of Limit, in bytes per second; 0: no limit
 	DryRun  bool          `json:"dry_run,omitempty"`
+
+	// ReadOnlyFor is for Promote and Check; 0: DefaultReadOnlyFor. If it is not below the timeout, the source
+	// is sealed at once.
+	ReadOnlyFor time.Duration `json:"read_only_for_ns,omitempty"`
+	Fence       bool          `json:"fence,omitempty"` // of Failover; see image.Copy.Fences
 }
 
 // Changed is the response to Change.

@@ -262,7 +262,22 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 		disown = syncer.Disown(a.local, mirror.Name)
 	}
 	steps.InOrder(forget, disown, a.revoke, a.local.Submit(controller.SetMirror(*mirror)),
-		steps.Each(adopted, site.Parallel, a.adopt))(c, done)
+		steps.Each(adopted, site.Parallel, a.adopt), a.returnOffsets)(c, done)
+}
+
+// returnOffsets lets the groups of a former source follow those of the cluster that has taken over.
+func (a *addition) returnOffsets(c *kit.Context, done steps.Done) {
+	returned := map[string]bool{}
+	for _, topic := range a.plan.Topics {
+		if topic.State == api.Returns {
+			returned[topic.Name] = true
+		}
+	}
+	if len(returned) == 0 || !api.Copies(&a.plan.Mirror, api.Groups) {
+		done(c, nil)
+		return
+	}
+	syncer.ReturnOffsets(a.local, a.source, a.probe.survey.Brokers, returned)(c, done)
 }
 
 func (a *addition) adopt(c *kit.Context, planned api.PlannedTopic, done steps.Done) {

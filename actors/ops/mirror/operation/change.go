@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
 	"github.com/chronik-go/chronik/actors/registry/idgaps"
@@ -20,7 +21,7 @@ import (
 // maxTimeout bounds how long a promotion may keep its source read-only.
 const maxTimeout = 24 * time.Hour
 
-// change is the work for api.Change. None of it contacts the source.
+// change is the work for api.Change. Only api.Check contacts the source.
 type change struct {
 	*Actor
 	request api.Change
@@ -71,15 +72,22 @@ func (w *change) plan(now time.Time) (steps.Step, error) {
 	if !w.isWhole() && (request.Action == api.Limit || request.Action == api.Remove) {
 		return nil, fmt.Errorf("%s is for the whole mirror, and takes no topics", request.Action)
 	}
+	// A controller of release 0.4.0 would store the states of the topics without these fields.
+	if (request.Fence || request.ReadOnlyFor != 0) && !w.local.Image().Reads(image.SalvageFormat) {
+		return nil, errors.New("--fence and --read-only-for work as soon as all nodes run this version")
+	}
 	switch request.Action {
 	case api.Promote:
 		return w.promote(now)
+	case api.Check:
+		_, err := w.promote(now)
+		return w.check, err
 	case api.Failover:
 		return w.release(image.Promoted), w.checkSchemasLast()
 	case api.Pause:
 		return w.pause()
 	case api.Resume:
-		return w.resume(), nil
+		return w.resume(), w.checkResumable()
 	case api.Limit:
 		return w.local.ChangeMirror(request.Name, func(mirror *image.Mirror) bool {
 			mirror.Rate = request.Rate
@@ -115,6 +123,8 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	switch isPaused := func(t *image.Topic) bool { return t.Copy.Paused || w.mirror.Paused }; {
 	case timeout < time.Second || timeout > maxTimeout:
 		return nil, fmt.Errorf("--timeout must be from 1s to %v", maxTimeout)
+	case w.request.ReadOnlyFor != 0 && w.request.ReadOnlyFor < time.Second:
+		return nil, errors.New("--read-only-for must be 1s or more")
 	case slices.ContainsFunc(following, isPaused):
 		return nil, errors.New("a paused topic cannot catch up; run mirror resume, or mirror failover")
 	case len(w.topics) == 0 && !w.mirror.Ended:
@@ -122,6 +132,7 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	}
 	// The syncer tells the topics of one promotion by their deadline, and waits until it sees all of them.
 	deadline := now.Add(timeout).UnixMilli()
+	readOnly := w.budget().Milliseconds()
 	decided := syncer.Decided(w.local.Image(), w.mirror.Name)
 	for _, topic := range following {
 		isUnderWay := topic.Copy.Deadline > now.UnixMilli() || decided[topic.Copy.Deadline]
@@ -130,14 +141,36 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 		}
 	}
 	return w.local.ChangeCopies(following, func(_ *image.Topic, state *image.Copy) bool {
+		isRepeated := state.Deadline == deadline && state.Together == len(following) &&
+			(w.request.ReadOnlyFor == 0 || state.ReadOnlyMillis == readOnly)
 		if state.Phase == image.Following {
 			state.Phase, state.Attempt = image.Promoting, state.Version
-		} else if state.Phase != image.Promoting || state.Deadline == deadline && state.Together == len(following) {
+		} else if state.Phase != image.Promoting || isRepeated {
 			return false
 		}
-		state.Deadline, state.GivenUp, state.Together = deadline, "", len(following)
+		state.Deadline, state.GivenUp, state.Together, state.ReadOnlyMillis = deadline, "", len(following), readOnly
 		return true
 	}), w.checkSchemasLast()
+}
+
+// budget returns how long a promotion may keep its source read-only, and 0 for as long as it takes.
+func (w *change) budget() time.Duration {
+	if w.request.ReadOnlyFor >= cmp.Or(w.request.Timeout, api.DefaultTimeout) {
+		return 0
+	}
+	return cmp.Or(w.request.ReadOnlyFor, api.DefaultReadOnlyFor)
+}
+
+// check is the step that fails with what a promotion would wait for.
+func (w *change) check(c *kit.Context, done steps.Done) {
+	following := rules.Filter(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
+	w.source = site.Open(c, w.options.Connector, w.mirror)
+	syncer.CheckPromotion(w.local, w.source, following, w.budget())(c, func(c *kit.Context, err error) {
+		if err != nil {
+			err = fmt.Errorf("a promotion would wait: %w", site.Explain(err))
+		}
+		done(c, err)
+	})
 }
 
 // release makes topics writable as they are. For the whole mirror it first ends the mirror, after which the
@@ -159,10 +192,11 @@ func (w *change) release(phase image.CopyPhase) steps.Step {
 		topics := rules.Filter(image.MirroredTopics(w.local.Image(), w.mirror.Name), isChosen)
 		steps.InOrder(w.local.SkipSchemaIDs(topics, idgaps.ClusterSize),
 			w.local.ChangeCopies(topics, func(_ *image.Topic, state *image.Copy) bool {
-				changes := state.Mirror == w.mirror.Name && state.Phase != phase
+				isFenceNew := w.request.Fence && state.Deadline == 0 && !state.Fences // A promotion has sealed.
+				changes := state.Mirror == w.mirror.Name && (state.Phase != phase || isFenceNew)
 				*state = image.Copy{
-					Phase: phase, Version: state.Version, Mirror: state.Mirror, Cluster: state.Cluster, Source: state.Source,
-					LostBelow: state.LostBelow,
+					Phase: phase, Version: state.Version, Mirror: state.Mirror, Cluster: state.Cluster,
+					Source: state.Source, LostBelow: state.LostBelow, Fences: w.request.Fence,
 				}
 				return changes
 			}))(c, done)
@@ -193,6 +227,20 @@ func (w *change) setPaused(paused bool) steps.Step {
 	})
 }
 
+// checkResumable refuses to resume topics that have all stopped following for good.
+func (w *change) checkResumable() error {
+	follows := slices.ContainsFunc(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
+	switch {
+	case w.mirror.Ended && !follows:
+		return fmt.Errorf("mirror %s has ended, and copies nothing; to follow the source again, delete the topics "+
+			"that clients have written here, and repeat mirror add", w.mirror.Name)
+	case !w.isWhole() && !follows:
+		return fmt.Errorf("a promotion or a failover has made %s writable, so there is nothing to resume",
+			api.Few(w.changed.Topics))
+	}
+	return nil
+}
+
 // resume also gives up a promotion, and has failed partitions check their source again.
 func (w *change) resume() steps.Step {
 	topics := w.local.ChangeCopies(w.topics, func(_ *image.Topic, state *image.Copy) bool {
@@ -203,6 +251,7 @@ func (w *change) resume() steps.Step {
 			state.GivenUp = "mirror resume has ended it"
 		}
 		state.Phase, state.Paused, state.Deadline, state.Since, state.Retry = image.Following, false, 0, 0, true
+		state.ReadOnlyMillis = 0
 		return true
 	})
 	return steps.InOrder(steps.Now(func(*kit.Context) error {

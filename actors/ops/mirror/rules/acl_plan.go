@@ -15,6 +15,7 @@ const (
 	Unrecorded Origin = iota // It was never seen in the source.
 	Shared                   // It was found in both clusters, or another source has it too.
 	Copied                   // It was created as a copy of the source's.
+	Moved                    // It was copied, and an application that has moved here may use it.
 )
 
 // ACLComparison has the ACLs of both clusters, and what decides about those that only one of them has.
@@ -31,7 +32,7 @@ type ACLPlan struct {
 	Add      []ACL
 	Remove   []ACL // They were copied, and the source has revoked them.
 	Revoked  []ACL // The source has revoked them, but they must not be removed.
-	Foreign  []ACL // They were never seen in the source.
+	Foreign  []ACL // They were never seen in the source, or have Moved.
 	Filtered []ACL // They are for topics that are not selected.
 	Unusable []ACL // They can match no client, so this cluster refuses them.
 	Blocked  []ACL // They are ALLOWs that an unusable DENY may restrict in the source.
@@ -54,12 +55,12 @@ func (c ACLComparison) Plan() ACLPlan {
 
 	staying := Filter(extra, func(rule ACL) bool {
 		origin := c.Origin(rule)
-		return rule.Allows() && (origin == Shared || origin == Copied && !needed(rule))
+		return rule.Allows() && (origin == Shared || origin == Moved || origin == Copied && !needed(rule))
 	})
 	for _, rule := range Filter(extra, needed) {
 		progress.Advance()
 		switch origin := c.Origin(rule); {
-		case origin == Unrecorded:
+		case origin == Unrecorded, origin == Moved:
 			plan.Foreign = append(plan.Foreign, rule)
 		case origin == Shared, rule.Denies() && slices.ContainsFunc(staying, rule.Overlaps):
 			plan.Revoked = append(plan.Revoked, rule)

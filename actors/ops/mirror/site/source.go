@@ -141,6 +141,9 @@ var (
 	errRecreated = errors.New("the source has deleted the topic and created it again; " + partition.CopyAgain)
 )
 
+// IsGone reports whether an error of CheckOriginalOf says that the source no longer has the topic.
+func IsGone(err error) bool { return errors.Is(err, errDeleted) || errors.Is(err, errRecreated) }
+
 // Survey asks for the named topics, or for all if names is nil. With rotate, the next request goes to another
 // broker.
 func (s Source) Survey(c *kit.Context, names []string, rotate bool, then func(*kit.Context, *Survey, error)) {

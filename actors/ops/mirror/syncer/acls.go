@@ -36,30 +36,43 @@ func (r *round) syncACLs(c *kit.Context, done steps.Done) {
 			done(c, errors.New(Unguarded))
 		case !r.local.Access().Enforced:
 			done(c, nil)
+		case len(r.promoted) == 0:
+			r.applyACLs(c, there, nil, done)
 		default:
-			r.applyACLs(c, there, done)
+			groups := site.Groups{}
+			r.local.Groups(groups)(c, func(c *kit.Context, err error) {
+				if err != nil { // A coordinator without a leader must not hold up a new DENY.
+					groups = nil
+				}
+				r.applyACLs(c, there, groups, done)
+			})
 		}
 	})
 }
 
-func (r *round) applyACLs(c *kit.Context, there []rules.ACL, done steps.Done) {
+// applyACLs needs the groups of this cluster if a topic is promoted. They are nil if they are unknown.
+func (r *round) applyACLs(c *kit.Context, there []rules.ACL, groups site.Groups, done steps.Done) {
 	current := r.local.Image()
+	var here []rules.ACL
+	for binding := range current.ACLs().All() {
+		here = append(here, rules.ACLOf(binding))
+	}
+	moved := r.movedApplications(here, groups)
 	stored, mirrors := image.MirroredAccess(current), image.Mirrors(current)
 	comparison := rules.ACLComparison{
-		There: there, Selection: api.SelectionOf(&r.mirror),
+		There: there, Here: here, Selection: api.SelectionOf(&r.mirror),
 		IsForeign: func(name string) bool {
 			topic := current.Topic(name)
 			return topic != nil && topic.Copy.Value().Mirror != r.mirror.Name
 		},
 		Origin: func(rule rules.ACL) rules.Origin {
-			if topic := current.Topic(rule.Name); rule.NamesTopic() && topic != nil && topic.Copy.Is(image.Promoted) {
-				return rules.Unrecorded // Whoever clears up the source must not lift a DENY here.
+			origin, topic := r.originOf(rule, stored, mirrors), current.Topic(rule.Name)
+			isPromoted := rule.NamesTopic() && topic != nil && topic.Copy.Is(image.Promoted)
+			if origin != rules.Unrecorded && (isPromoted || moved.use(rule)) {
+				return rules.Moved
 			}
-			return r.originOf(rule, stored, mirrors)
+			return origin
 		},
-	}
-	for binding := range current.ACLs().All() {
-		comparison.Here = append(comparison.Here, rules.ACLOf(binding))
 	}
 	plan, changes, inUse := comparison.Plan(), ownership{}, map[string]bool{}
 	r.reportACLs(&plan)

@@ -54,7 +54,16 @@ type Actor struct {
 	configNotes   map[string]topicOutcome    // what the last comparison of each topic's configs has found
 	shareStarts   map[shareStart]int64       // that this actor has set
 	measured      map[image.TopicID]measured // the topics that are being promoted
+	catchUps      map[int64]*catchUp         // the promotions, by their deadlines
 	unsealed      map[image.TopicID]uint64   // the attempt after which the source's topic was found open
+
+	held            *offsetSnapshot        // the oldest offsets that wait for records, or nil
+	offsetsAsOf     time.Time              // when the newest offsets that did not have to wait were read
+	idle            map[site.Place]idleEnd // the partitions that offsets wait for
+	hasNamedStopped bool                   // The last round has named partitions that offsets do not wait for.
+
+	groupConfigsDue  time.Time
+	groupConfigsNote string
 
 	sourceHasGroups bool // Some round has found a group there.
 }

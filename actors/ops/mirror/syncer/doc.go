@@ -4,7 +4,8 @@
 //	actor     sync
 //	parent    mirror-<name>
 //	children  none
-//	owns      its connections to the source; the outcome of the last round; what a promotion has measured
+//	owns      its connections to the source; the outcome of the last round; what a promotion has measured;
+//	          the offsets that wait for records
 //	on panic  stopped; its parent builds a new one, whose first round compares everything again
 //	loses     the measurements of a promotion, which waits for a quiet source anew
 //	mailbox   one by one
@@ -22,15 +23,18 @@
 //	access     ACLs (acls.go), and the users, roles and quotas of a Chronik source (logins.go). They come
 //	           before the topics, so that no record can be read before its DENY is there
 //	topics     new topics and partitions, configs, base terms (topics.go)
-//	groups     committed offsets, capped at the end of the copy, and start offsets of share groups (groups.go)
+//	groups     committed offsets, capped at the end of the copy, and start offsets of share groups (groups.go),
+//	           once the copies have the records from before them (held_offsets.go); their configs
 //	promotion  seals and measures the source, and makes topics writable (promotion.go)
+//	watch      reports or fences a former source that takes records (former_source.go)
 //
 // # Promotion
 //
 // A topic is promoted when two measurements in a row find that the copy has all that the source has, that no
 // transaction is open there, and that the source cannot change: a Chronik source is sealed, and any other has
-// been quiet for quietTime. The round between the two measurements is the last one that copies offsets. At
-// its deadline a promotion is given up, and the next round unseals the source (unsealing.go).
+// been quiet for quietTime. The round between the two measurements is the last one that copies offsets. The
+// source is sealed only once the copy has caught up (catch_up.go). At its deadline, or when the seal has used
+// its budget, a promotion is given up, and the next round unseals the source (sealing.go).
 //
 // The package is imported by actors/ops/mirror/assigner and actors/ops/mirror/operation.
 //

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -49,7 +48,7 @@ type groupSync struct {
 	failure     error        // the first one; the other groups are copied all the same
 }
 
-// syncGroups reads the source's offsets before the ends of the copies, so that as few as possible are capped.
+// syncGroups copies the offsets and the configs of groups.
 func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 	g := &groupSync{round: r, mirrored: map[string]*image.Topic{}, there: site.Groups{}, here: site.Groups{}}
 	for _, source := range r.sourcesOf(r.following) {
@@ -73,8 +72,9 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 	steps.InOrder(
 		r.local.Groups(g.here), tolerate(list), g.findUnlisted,
 		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there, len(r.promoting) > 0)(c, done) },
-		g.plan,
+		steps.Now(g.plan), g.holdBack,
 		func(c *kit.Context, done steps.Done) { steps.Each(g.changes, site.Parallel, g.apply)(c, done) },
+		g.syncGroupConfigs,
 	)(c, func(c *kit.Context, err error) {
 		r.sourceHasGroups = r.sourceHasGroups || len(g.there) > 0
 		done(c, cmp.Or(err, g.failure))
@@ -103,10 +103,9 @@ func (g *groupSync) copiedPlaces(local *site.Group) (places []site.Place) {
 	return places
 }
 
-// plan finds the offsets that differ, and asks for the ends of their partitions.
-func (g *groupSync) plan(c *kit.Context, done steps.Done) {
+// plan finds the offsets that differ.
+func (g *groupSync) plan(*kit.Context) error {
 	var active, passed []string
-	places := map[site.Place]bool{}
 	for name, source := range kit.InOrder(g.there) {
 		local := cmp.Or(g.here[name], &site.Group{Share: source.Share})
 		if err := cmp.Or(source.Err, local.Err); err != nil {
@@ -126,9 +125,6 @@ func (g *groupSync) plan(c *kit.Context, done steps.Done) {
 			active = append(active, name)
 		default:
 			g.changes = append(g.changes, change)
-			for place := range change.commit {
-				places[place] = true
-			}
 		}
 	}
 	if len(active) > 0 {
@@ -138,8 +134,7 @@ func (g *groupSync) plan(c *kit.Context, done steps.Done) {
 		g.notes = append(g.notes, "These groups are further here than at the source, and keep their offsets "+
 			"until you delete them here: "+api.Few(passed)+".")
 	}
-	g.ends = site.Offsets{}
-	g.local.Measure(slices.Collect(maps.Keys(places)), g.ends)(c, done)
+	return nil
 }
 
 func (g *groupSync) compare(source, local *site.Group) groupChange {
@@ -155,9 +150,7 @@ func (g *groupSync) compare(source, local *site.Group) groupChange {
 		if !committed {
 			now.Offset = -1
 		}
-		if topic.Copy.Source != "" { // A broker.Group stores the id of the topic there.
-			wanted.Metadata = strings.ReplaceAll(wanted.Metadata, topic.Copy.Source, topic.ID.String())
-		}
+		wanted = translated(wanted, topic)
 		differs := wanted.Offset != now.Offset || copied && wanted.Metadata != now.Metadata
 		action := rules.DecideOffset(wanted.Offset, now.Offset, copied)
 		if differs && action == rules.CommitOffset {
@@ -172,6 +165,14 @@ func (g *groupSync) compare(source, local *site.Group) groupChange {
 	}
 	slices.SortFunc(change.remove, site.Place.Compare)
 	return change
+}
+
+// translated returns an offset of the source for a copy. A broker.Group stores the id of the topic in it.
+func translated(committed site.Committed, topic *image.Topic) site.Committed {
+	if topic.Copy.Source != "" {
+		committed.Metadata = strings.ReplaceAll(committed.Metadata, topic.Copy.Source, topic.ID.String())
+	}
+	return committed
 }
 
 // apply caps each offset at the end of the copy. A consumer would be reset by an offset beyond it, or miss

@@ -21,7 +21,9 @@ import (
 //	name                  value
 //	MIRROR/acl/DIGEST     "copied", or "shared" if the ACL was found in both clusters
 //	MIRROR/login/DIGEST   the digest of the value that was copied; during a change, of the old and the new one
+//	MIRROR/group/DIGEST   the digests of the last two values of a group's config
 const (
+	groupKind = "group"
 	aclKind   = "acl"
 	loginKind = "login"
 

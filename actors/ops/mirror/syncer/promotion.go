@@ -9,7 +9,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
@@ -30,22 +29,17 @@ type measured struct {
 	since   time.Time // of the first measurement with these ends
 }
 
-// measurement has the ends of the topics that are being promoted, in both clusters.
-type measurement struct{ stable, there, here site.Offsets }
-
 // promote measures the topics that are being promoted, and makes them writable once they are ready.
 func (r *round) promote(c *kit.Context, done steps.Done) {
 	if len(r.promoting) == 0 {
-		r.measured = nil
+		r.measured, r.catchUps = nil, nil
 		done(c, nil)
 		return
 	}
-	sources, m := r.sourcesOf(r.promoting), measurement{site.Offsets{}, site.Offsets{}, site.Offsets{}}
+	m, measure := r.measure(r.promoting)
 	steps.InOrder(
-		r.source.Measure(sources, site.LastStable, m.stable),
-		r.source.Measure(sources, site.HighWatermark, m.there),
-		r.local.Measure(site.PlacesOf(r.promoting...), m.here),
-		func(c *kit.Context, done steps.Done) { r.seal(c, sources, m, done) },
+		measure,
+		func(c *kit.Context, done steps.Done) { r.sealCaughtUp(c, m, done) },
 		func(c *kit.Context, done steps.Done) { r.finishReady(c, m, done) },
 	)(c, func(c *kit.Context, err error) {
 		if err != nil {
@@ -55,85 +49,20 @@ func (r *round) promote(c *kit.Context, done steps.Done) {
 	})
 }
 
-// seal makes the topics of a Chronik source read-only.
-func (r *round) seal(c *kit.Context, sources []*site.Topic, m measurement, done steps.Done) {
-	current := r.local.Image()
-	isSealedBy := func(source *site.Topic, attempt uint64) bool {
-		return source.Copy.Is(image.Sealed) && source.Copy.Cluster == current.ClusterID() &&
-			source.Copy.Attempt >= attempt
-	}
-	attempts := map[string]uint64{}
-	for _, topic := range r.promoting {
-		attempts[topic.Name] = topic.Copy.Attempt
-	}
-	open := rules.Filter(sources, func(source *site.Topic) bool {
-		return m.there.Of(site.Place{Topic: source.Name}).Copy != nil && !isSealedBy(source, attempts[source.Name])
-	})
-	if planted.PromoteUnsealed {
-		open = nil
-	}
-	steps.InOrder(r.source.DescribeCopies(open), func(c *kit.Context, done steps.Done) {
-		states := map[string]image.Copy{}
-		for _, source := range open {
-			if source.Copy.Is(image.Sealed, image.Importing) && !isSealedBy(source, 0) {
-				done(c, fmt.Errorf("another standby or an import holds the topic %s at the source", source.Name))
-				return
-			}
-			if !isSealedBy(source, attempts[source.Name]) {
-				states[source.Name] = image.Copy{
-					Phase: image.Sealed, Version: source.Copy.Value().Version,
-					Cluster: current.ClusterID(), Attempt: attempts[source.Name],
-				}
-			}
-		}
-		r.source.SetCopies(states, false)(c, func(c *kit.Context, err error) {
-			if IsDenied(err) {
-				err = fmt.Errorf("%w; the mirror's user needs AlterConfigs on the topics and ClusterAction", err)
-			}
-			if err != nil {
-				err = fmt.Errorf("the source cannot be made read-only: %w", err)
-			}
-			done(c, err)
-		})
-	})(c, done)
-}
-
-// IsDenied reports whether a source has refused a change of a topic for lack of permission.
-func IsDenied(err error) bool {
-	code := protocol.CodeOf(err)
-	return code == protocol.ClusterAuthorizationFailed || code == protocol.TopicAuthorizationFailed
-}
-
 // checkComplete returns the ends of a topic whose copy is complete, or what it waits for.
 func (r *round) checkComplete(topic *image.Topic, m measurement) (found measured, waitsFor string) {
-	source := r.survey.Topics[topic.Name]
-	if problem := r.topics[topic.Name]; problem != "" || source == nil {
-		return found, fmt.Sprintf("topic %s: %s", topic.Name, problem)
-	}
-	if len(source.Leaders) != len(topic.Partitions) {
-		return found, fmt.Sprintf("topic %s has %d partitions at the source", topic.Name, len(source.Leaders))
+	if fault := r.faultOf(topic, m); fault != "" {
+		return found, fault
 	}
 	found = measured{attempt: topic.Copy.Attempt, sealed: true}
 	for _, place := range site.PlacesOf(topic) {
-		stable, there, here := m.stable.Of(place), m.there.Of(place), m.here.Of(place)
-		if there.Copy != nil {
-			stable.At, there.At = there.Copy.Stable, there.Copy.End
-		}
+		stable, there, here := m.of(place)
 		switch {
-		case cmp.Or(stable.Err, there.Err) != nil:
-			return found, fmt.Sprintf("%s at the source: %v", place, cmp.Or(stable.Err, there.Err))
-		case here.Err != nil || here.Copy == nil:
-			return found, fmt.Sprintf("%s in this cluster: %v", place, here.Err)
-		case here.Copy.State.Phase != image.Following:
-			return found, fmt.Sprintf("%s does not follow: %s", place, cmp.Or(here.Copy.State.Failure, "not yet"))
-		case here.Copy.Hole(topic.Copy, place.Partition) != "":
-			return found, fmt.Sprintf("%s is incomplete: %s", place, here.Copy.Hole(topic.Copy, place.Partition))
 		case there.Copy != nil && !planted.PromoteUnsealed &&
 			(there.Copy.State.Phase != image.Sealed || there.Copy.State.Attempt != found.attempt):
 			return found, fmt.Sprintf("%s is not read-only at the source yet", place)
 		case r.uncommitted[place] != "":
-			return found, fmt.Sprintf("group %s has an offset of %s in an open transaction at the source",
-				r.uncommitted[place], place)
+			return found, uncommittedText(r.uncommitted[place], place)
 		case stable.At != there.At, there.Copy != nil && there.Copy.Open:
 			return found, fmt.Sprintf("%s has an open transaction or gets records at the source", place)
 		case here.At != there.At:
@@ -202,12 +131,9 @@ func (r *round) finishReady(c *kit.Context, m measurement, done steps.Done) {
 
 // lastObstacle returns what still keeps a topic whose copy is complete from being promoted.
 func (r *round) lastObstacle(c *kit.Context, topic *image.Topic, now measured, again bool) string {
-	for _, part := range parts {
-		if problem := r.parts[part].Problem; problem != "" {
-			return fmt.Sprintf("the %s cannot be copied: %s", part, problem)
-		}
-	}
-	switch {
+	switch problem := r.partProblem(); {
+	case problem != "":
+		return problem
 	case !now.sealed && c.Now().Sub(now.since) < quietTime:
 		return fmt.Sprintf("topic %s has to be without new records at the source for %v", topic.Name, quietTime)
 	case !again:
@@ -216,9 +142,12 @@ func (r *round) lastObstacle(c *kit.Context, topic *image.Topic, now measured, a
 	return ""
 }
 
-// maybeGiveUp ends the promotions whose deadline has passed, unless one of their topics is writable already.
+// maybeGiveUp ends the promotions whose deadline has passed or whose source has been read-only for too long,
+// unless one of their topics is writable already.
 func (a *Actor) maybeGiveUp(c *kit.Context, promoting []*image.Topic) {
-	late := rules.Filter(promoting, func(t *image.Topic) bool { return c.Now().UnixMilli() > t.Copy.Deadline })
+	isOverBudget := func(state *image.Copy) bool { return a.catchUps[state.Deadline].isOverBudget(c.Now()) }
+	isLate := func(state *image.Copy) bool { return c.Now().UnixMilli() > state.Deadline || isOverBudget(state) }
+	late := rules.Filter(promoting, func(t *image.Topic) bool { return isLate(t.Copy) })
 	if len(late) == 0 || a.ending {
 		return
 	}
@@ -226,10 +155,14 @@ func (a *Actor) maybeGiveUp(c *kit.Context, promoting []*image.Topic) {
 	a.ending = true
 	reason := cmp.Or(a.status.Waiting, "the source has not answered")
 	a.local.ChangeCopies(late, func(_ *image.Topic, state *image.Copy) bool {
-		if state.Phase != image.Promoting || c.Now().UnixMilli() <= state.Deadline || decided[state.Deadline] {
+		if state.Phase != image.Promoting || !isLate(state) || decided[state.Deadline] {
 			return false
 		}
-		state.Phase, state.Deadline, state.GivenUp = image.Following, 0, reason
+		if state.GivenUp = reason; isOverBudget(state) {
+			state.GivenUp += fmt.Sprintf(", and the source may be read-only for %v; see --read-only-for",
+				a.catchUps[state.Deadline].budget)
+		}
+		state.Phase, state.Deadline, state.ReadOnlyMillis = image.Following, 0, 0
 		return true
 	})(c, func(*kit.Context, error) { // After an error the next tick repeats it.
 		a.ending, a.version = false, 0
@@ -281,51 +214,4 @@ func Release(i *image.Image, mirror *image.Mirror, isReleased func(*image.Topic)
 		mirror.Paused = false
 	}
 	return true
-}
-
-// watchPromoted reports records that a source which could not be sealed has taken after the promotion. A
-// source that is gone by now is no problem.
-func (r *round) watchPromoted(c *kit.Context, done steps.Done) {
-	watched := rules.Filter(r.promoted, func(t *image.Topic) bool { return t.Copy.Ends != nil })
-	if len(watched) == 0 {
-		done(c, nil)
-		return
-	}
-	ends := site.Offsets{}
-	steps.InOrder(func(c *kit.Context, done steps.Done) {
-		if r.survey != nil {
-			done(c, nil)
-			return
-		}
-		r.source.Survey(c, nil, false, func(c *kit.Context, survey *site.Survey, err error) {
-			r.survey = survey
-			done(c, err)
-		})
-	}, func(c *kit.Context, done steps.Done) {
-		r.source.Measure(r.sourcesOf(watched), site.HighWatermark, ends)(c, done)
-	}, steps.Each(watched, 1, func(c *kit.Context, topic *image.Topic, done steps.Done) {
-		r.reportGrowth(c, topic, ends, done)
-	}))(c, func(c *kit.Context, _ error) { done(c, nil) })
-}
-
-func (r *round) reportGrowth(c *kit.Context, topic *image.Topic, ends site.Offsets, done steps.Done) {
-	grown := slices.Clone(topic.Copy.Ends)
-	for index := range grown {
-		end := ends.Of(site.Place{Topic: topic.Name, Partition: int32(index)})
-		if end.Err == nil && (end.Copy == nil || end.Copy.State.Phase == image.Writable) {
-			grown[index] = max(grown[index], end.At)
-		}
-	}
-	if slices.Equal(grown, topic.Copy.Ends) {
-		done(c, nil)
-		return
-	}
-	report := controller.ReportLoss(fmt.Sprintf("a producer has written to topic %s at the source of mirror %s "+
-		"after its promotion, and this cluster lacks those records; move that producer here, and copy them from "+
-		"the fork offsets that mirror status shows", topic.Name, r.mirror.Name))
-	steps.InOrder(r.local.Submit(report), r.local.ChangeCopies([]*image.Topic{topic},
-		func(_ *image.Topic, state *image.Copy) bool {
-			state.Ends = grown
-			return state.Phase == image.Promoted
-		}))(c, done)
 }

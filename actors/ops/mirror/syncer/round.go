@@ -28,7 +28,8 @@ type round struct {
 	survey  *site.Survey
 	created bool // a topic
 	// uncommitted has a group for each partition with an offset in an open transaction, during a promotion.
-	uncommitted map[site.Place]string
+	uncommitted  map[site.Place]string
+	holdsOffsets bool // Some offsets wait for records; see held_offsets.go.
 
 	parts    map[string]progress.Outcome
 	topics   map[string]string
@@ -65,7 +66,7 @@ func (r *round) run(c *kit.Context, done steps.Done) {
 		for _, part := range parts {
 			r.parts[part] = progress.Outcome{Off: "the mirror has ended"}
 		}
-		r.watchPromoted(c, done)
+		steps.InOrder(r.watchPromoted, r.watchFailedOver)(c, done)
 		return
 	}
 	r.source.Survey(c, nil, r.rounds%rotateEvery == 0, func(c *kit.Context, survey *site.Survey, err error) {
@@ -73,14 +74,29 @@ func (r *round) run(c *kit.Context, done steps.Done) {
 			for _, part := range parts {
 				r.record(part, site.Explain(err))
 			}
+			for _, u := range r.catchUps {
+				u.forgetMeasurements()
+			}
 			r.waiting = "the source cannot be reached: " + err.Error()
 			done(c, nil)
 			return
 		}
 		steps.InOrder(
 			r.part(api.ACLs, r.syncACLs), r.part(api.Users, r.syncLogins), r.part(api.Topics, r.syncTopics),
-			r.part(api.Groups, r.syncGroups), r.promote, r.exceptPromoted, r.watchPromoted,
+			r.part(api.Groups, r.syncGroups), r.promote, r.exceptPromoted, r.watchPromoted, r.watchFailedOver,
 		)(c, done)
+	})
+}
+
+// maybeSurvey is the step that surveys the source, unless the round has done so.
+func (r *round) maybeSurvey(c *kit.Context, done steps.Done) {
+	if r.survey != nil {
+		done(c, nil)
+		return
+	}
+	r.source.Survey(c, nil, false, func(c *kit.Context, survey *site.Survey, err error) {
+		r.survey = survey
+		done(c, err)
 	})
 }
 
@@ -114,6 +130,9 @@ func (r *round) record(name string, err error) {
 		r.parts[name] = progress.Outcome{Off: string(reason)}
 	case err == nil:
 		r.parts[name] = progress.Outcome{At: r.began}
+		if name == api.Groups && r.holdsOffsets {
+			r.parts[name] = progress.Outcome{At: r.offsetsAsOf}
+		}
 	case !api.Copies(&r.mirror, name) || r.survey == nil && r.parts[name].Off != "":
 	default:
 		r.parts[name] = progress.Outcome{At: r.parts[name].At, Problem: err.Error()}

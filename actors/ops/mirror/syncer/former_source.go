@@ -1,0 +1,127 @@
+package syncer
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+)
+
+// Invariant: two clusters that can reach each other never both take the records of a topic unreported. For
+// example, the source returns after a failover. Clients with its address reconnect by themselves, and no
+// consumer of this cluster sees what they write. So a mirror watches its source until it is removed.
+
+// watchPromoted reports records that a source which could not be sealed has taken after the promotion. A
+// source that is gone by now is no problem.
+func (r *round) watchPromoted(c *kit.Context, done steps.Done) {
+	watched := rules.Filter(r.promoted, func(t *image.Topic) bool { return t.Copy.Ends != nil })
+	if len(watched) == 0 {
+		done(c, nil)
+		return
+	}
+	ends := site.Offsets{}
+	steps.InOrder(r.maybeSurvey, func(c *kit.Context, done steps.Done) {
+		r.source.Measure(r.sourcesOf(watched), site.HighWatermark, ends)(c, done)
+	}, steps.Each(watched, 1, func(c *kit.Context, topic *image.Topic, done steps.Done) {
+		r.reportGrowth(c, topic, ends, done)
+	}))(c, func(c *kit.Context, _ error) { done(c, nil) })
+}
+
+func (r *round) reportGrowth(c *kit.Context, topic *image.Topic, ends site.Offsets, done steps.Done) {
+	grown := slices.Clone(topic.Copy.Ends)
+	for index := range grown {
+		end := ends.Of(site.Place{Topic: topic.Name, Partition: int32(index)})
+		if end.Err == nil && (end.Copy == nil || end.Copy.State.Phase == image.Writable) {
+			grown[index] = max(grown[index], end.At)
+		}
+	}
+	if slices.Equal(grown, topic.Copy.Ends) {
+		done(c, nil)
+		return
+	}
+	report := controller.ReportLoss(fmt.Sprintf("a producer has written to topic %s at the source of mirror %s "+
+		"after its promotion, and this cluster lacks those records; move that producer here, and copy them from "+
+		"the fork offsets that mirror status shows", topic.Name, r.mirror.Name))
+	steps.InOrder(r.local.Submit(report), r.local.ChangeCopies([]*image.Topic{topic},
+		func(_ *image.Topic, state *image.Copy) bool {
+			state.Ends = grown
+			return state.Phase == image.Promoted
+		}))(c, done)
+}
+
+// watchFailedOver reports the topics of which a writable former source has records beyond the fork, and seals
+// those that an operator has asked to fence. A source that is gone is no problem.
+func (r *round) watchFailedOver(c *kit.Context, done steps.Done) {
+	watched := rules.Filter(r.promoted, func(t *image.Topic) bool { return t.Copy.Deadline == 0 })
+	if len(watched) == 0 {
+		done(c, nil)
+		return
+	}
+	there, here := site.Offsets{}, site.Offsets{}
+	fenced := rules.Filter(watched, func(t *image.Topic) bool { return t.Copy.Fences })
+	steps.InOrder(r.maybeSurvey, func(c *kit.Context, done steps.Done) {
+		steps.InOrder( // A seal names the version from before the measurement, so it undoes no later switch.
+			r.source.DescribeCopies(r.sourcesOf(fenced)),
+			r.source.Measure(r.sourcesOf(watched), site.HighWatermark, there),
+			r.local.Measure(site.PlacesOf(watched...), here),
+		)(c, done)
+	}, func(c *kit.Context, done steps.Done) {
+		r.reportAndFence(c, watched, there, here, done)
+	})(c, func(c *kit.Context, _ error) { done(c, nil) })
+}
+
+func (r *round) reportAndFence(c *kit.Context, topics []*image.Topic, there, here site.Offsets,
+	done steps.Done,
+) {
+	cluster, seals := r.local.Image().ClusterID(), map[string]image.Copy{}
+	var grown, unfenced []string
+	for _, topic := range topics {
+		isOpen, hasGrown, isChronik := false, false, false
+		for _, place := range site.PlacesOf(topic) {
+			if former, own := there.Of(place), here.Of(place); isSuperseded(former, own, cluster) {
+				isOpen, isChronik = true, former.Copy != nil
+				hasGrown = hasGrown || former.At > own.Copy.State.Fork.Offset
+			}
+		}
+		switch source := r.survey.Topics[topic.Name]; {
+		case isOpen && topic.Copy.Fences && isChronik && source.ConfigsErr == nil &&
+			(source.Copy == nil || source.Copy.Is(image.Promoted)):
+			seals[topic.Name], unfenced = sealOf(source, cluster, topic.Copy.Version), append(unfenced, topic.Name)
+		case hasGrown:
+			grown = append(grown, topic.Name)
+		}
+	}
+	if len(grown) > 0 {
+		r.problems = append(r.problems, fmt.Sprintf("the former source has records of %s that this cluster "+
+			"lacks, and takes more; move its producers here, and run mirror reverse there, or mirror remove here",
+			api.Few(grown)))
+	}
+	r.source.SetCopies(seals, false)(c, func(c *kit.Context, err error) {
+		if err != nil {
+			r.problems = append(r.problems,
+				fmt.Sprintf("the former source still takes records of %s: %v", api.Few(unfenced), explainSeal(err)))
+		}
+		done(c, nil)
+	})
+}
+
+// isSuperseded reports whether a partition of the source is writable although its copy in a cluster has
+// forked from it. If the source has followed that cluster and has taken over again since, its terms are
+// higher.
+func isSuperseded(former, own site.Offset, cluster string) bool {
+	if former.Err != nil || own.Err != nil || own.Copy == nil || own.Copy.State.Fork == nil {
+		return false
+	}
+	if former.Copy == nil {
+		return true
+	}
+	state := &former.Copy.State
+	isOlder := state.Cluster != cluster || state.BaseTerm < own.Copy.State.BaseTerm
+	return state.Phase == image.Writable && isOlder
+}
