@@ -80,7 +80,13 @@ func TestABackupKeepsItsChunksWhenTheClusterGoesBack(t *testing.T) {
 		c.restoreTopic(Restore{As: "copy", Backup: written.Name}, "orders")
 		c.reads("copy", 0, 0, 20)
 		c.Kill()
-		start(t, c.bucket, 1).fails(&Restore{From: c.bucket, Backup: written.Name, Yes: true}, "has newer records than the backup")
+
+		c = start(t, c.bucket, 1)
+		has(t, result[jobs.Report](c, &Restore{From: c.bucket, Backup: written.Name, Yes: true}), "orders", 0, "0 to 20")
+		c.reads("orders", 0, 0, 20)
+		c.backup()
+		c.restoreTopic(Restore{As: "second"}, "orders")
+		c.reads("second", 0, 0, 20)
 	})
 }
 

@@ -30,6 +30,8 @@ type inventory struct {
 	newer   newerRecords
 	leftOut int64 // the end of the segments that the restore leaves out beyond the cut; 0 if there are none
 
+	isReplaced bool // see restore.isReplaced
+
 	segments, saved []Range         // the offsets that tiered storage and the backup have
 	sources         []chunks.Source // the objects with those offsets, by their start
 	problems        []string        // objects that should be there and cannot be used
@@ -98,7 +100,11 @@ func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
 	}); err != nil {
 		return err
 	}
+	replaced := r.leaveOutReplacements(all)
 	if err := r.decideNewer(ctx, all); err != nil {
+		return err
+	}
+	if err := r.limitAdoption(replaced); err != nil {
 		return err
 	}
 	if err := r.noteLastKept(ctx, all); err != nil {
@@ -145,10 +151,10 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 	v.found.Later = slices.DeleteFunc(v.found.Later, func(id partitionlog.RemoteID) bool {
 		return resumed && id.Owner == r.ownership.Owner
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		v.isReplaced, err = r.isReplaced(ctx, v)
 	}
-	return r.leaveOutReplacements(ctx, v)
+	return err
 }
 
 func (r *restore) addSegments(v *inventory) {
@@ -159,7 +165,8 @@ func (r *restore) addSegments(v *inventory) {
 	for _, segment := range v.found.Segments {
 		source := chunks.SegmentSource(r.ownership.Root, v.origin(), segment)
 		if isNewerThan(segment, v.was.Uploads) {
-			v.addProblem(source.Range, source.Name+hasReplacedRecords)
+			v.addProblem(source.Range, source.Name+" has newer records than the backup had at these offsets, "+
+				"because the cluster has gone back to an older state since")
 			continue
 		}
 		if cut != nil && source.End > cut.Stable() {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -126,8 +125,8 @@ func (s *Store) noteReferences(root string, one stored, m *manifest.Manifest) *r
 func restoredFrom(i *image.Image) map[string]bool {
 	objects := map[string]bool{}
 	for topic := range i.Topics() {
-		if object := topic.Configs[kafkaconfig.RemoteRestored]; object != "" {
-			objects[strings.TrimSuffix(object, atCutSuffix)] = true
+		if object, _, _ := splitRestored(topic.Configs[kafkaconfig.RemoteRestored]); object != "" {
+			objects[object] = true
 		}
 		if pending, is := pendingOf(topic); is {
 			objects[pending.backup] = true

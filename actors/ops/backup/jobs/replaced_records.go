@@ -3,8 +3,12 @@ package jobs
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -20,34 +24,76 @@ import (
 // list shows a copy that had all segments, or which list belongs to a backup that names no segment. This file
 // covers these two cases.
 
-const hasReplacedRecords = " has newer records than the backup had at these offsets, " +
-	"because the cluster has gone back to an older state since"
+// replacedSuffix follows the backup in the value of kafkaconfig.RemoteRestored for a topic that must adopt no
+// segment from after that backup. It comes before atCutSuffix.
+const replacedSuffix = " replaced"
 
-// leaveOutReplacements drops the segments from after a backup if they contradict its chunks. A partition that
-// adopts its segments finds them by itself, so there it is a problem. Only an older backup needs the check,
-// since a cluster writes a backup at its start.
-func (r *restore) leaveOutReplacements(ctx context.Context, v *inventory) error {
-	if r.opts.Backup == "" && r.opts.Until.IsZero() || r.report.State == Verified {
-		return nil
+// splitRestored returns the parts of a value of kafkaconfig.RemoteRestored.
+func splitRestored(value string) (object string, isReplaced, atCut bool) {
+	object, atCut = strings.CutSuffix(value, atCutSuffix)
+	object, isReplaced = strings.CutSuffix(object, replacedSuffix)
+	return object, isReplaced, atCut
+}
+
+func (v *inventory) isAfterBackup(s partitionlog.RemoteSegment) bool {
+	return int64(s.End) > uploadedEnd(v.was)
+}
+
+// isReplaced reports whether the segments from after a backup contradict its chunks. Only an older backup
+// needs the check, since a cluster writes a backup at its start.
+func (r *restore) isReplaced(ctx context.Context, v *inventory) (bool, error) {
+	if created := r.Env.Image().TopicByID(image.TopicID(v.topic.ID)); r.takesOver && created != nil {
+		_, isReplaced, _ := splitRestored(created.Configs[kafkaconfig.RemoteRestored])
+		return isReplaced, nil // An interrupted restore has decided it.
 	}
-	isLater := func(s partitionlog.RemoteSegment) bool { return int64(s.End) > uploadedEnd(v.was) }
+	if r.opts.Backup == "" && r.opts.Until.IsZero() || r.report.State == Verified {
+		return false, nil
+	}
 	for _, saved := range slices.Backward(v.was.Records.AllChunks()) {
 		for _, later := range slices.Backward(v.found.Segments) {
-			if !isLater(later) || int64(later.Base) >= saved.End || int64(later.End) <= saved.Base {
+			if !v.isAfterBackup(later) || int64(later.Base) >= saved.End || int64(later.End) <= saved.Base {
 				continue
 			}
 			segment := chunks.SegmentSource(r.ownership.Root, v.origin(), later)
 			chunk := chunks.ChunkSource(r.ownership.Root, v.origin(), saved)
 			differs, err := segment.Contradicts(ctx, r.Store.prefix.Bucket(), &chunk)
-			switch {
-			case errors.Is(err, chunks.ErrNothingInCommon), errors.Is(err, chunks.ErrUnusable):
-				continue // An unusable object is reported if the restore needs it.
-			case differs && r.takesOver:
-				v.addProblem(segment.Range, segment.Name+hasReplacedRecords)
-			case differs:
-				v.found.Segments = slices.DeleteFunc(v.found.Segments, isLater)
+			// An unusable object is reported if the restore needs it.
+			if !errors.Is(err, chunks.ErrNothingInCommon) && !errors.Is(err, chunks.ErrUnusable) {
+				return differs, err
 			}
-			return err
+		}
+	}
+	return false, nil
+}
+
+// leaveOutReplacements drops the segments from after the backup in all partitions of the topics of which one
+// isReplaced, and returns those topics.
+func (r *restore) leaveOutReplacements(all []*inventory) (topics []*Topic) {
+	for _, v := range all {
+		if v.isReplaced && !slices.Contains(topics, v.topic) {
+			topics = append(topics, v.topic)
+		}
+	}
+	for _, v := range all {
+		if slices.Contains(topics, v.topic) {
+			v.found.Segments = slices.DeleteFunc(v.found.Segments, v.isAfterBackup)
+		}
+	}
+	return topics
+}
+
+// limitAdoption keeps the partitions of some topics from adopting what leaveOutReplacements has dropped.
+func (r *restore) limitAdoption(topics []*Topic) error {
+	for _, topic := range topics {
+		if !topic.adopts() {
+			continue
+		}
+		if !r.Env.Image().Reads(image.SalvageFormat) {
+			return fmt.Errorf("upgrade all nodes before restoring topic %s from this backup", topic.Name)
+		}
+		object, _, atCut := splitRestored(topic.configs[kafkaconfig.RemoteRestored])
+		if topic.configs[kafkaconfig.RemoteRestored] = object + replacedSuffix; atCut {
+			topic.configs[kafkaconfig.RemoteRestored] += atCutSuffix
 		}
 	}
 	return nil

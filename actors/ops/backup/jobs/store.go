@@ -7,7 +7,6 @@ import (
 	"math"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -261,7 +260,7 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 // to end at the backup's cut gets bucket.ErrMissing.
 func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.Origin,
 ) (none archive.Baseline, err error) {
-	object, atCut := strings.CutSuffix(restored, atCutSuffix)
+	object, isReplaced, atCut := splitRestored(restored)
 	name, is := manifest.ParseName(path.Base(object))
 	if !is {
 		return none, nil
@@ -275,7 +274,7 @@ func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.O
 	topics, known := s.starts[object]
 	if !known {
 		m, err := s.read(ctx, object)
-		if errors.Is(err, bucket.ErrMissing) && !atCut {
+		if errors.Is(err, bucket.ErrMissing) && !atCut && !isReplaced {
 			return none, nil
 		}
 		if err != nil {
@@ -290,6 +289,10 @@ func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.O
 	baseline := baselineOf(name.Owner, topics[of.TopicID].Partition(of.Partition))
 	if cut := topics[of.TopicID].CutOf(of.Partition); atCut && cut != nil {
 		baseline.Limited, baseline.Limit = true, protocol.Offset(cut.Stable())
+	}
+	end := protocol.Offset(uploadedEnd(topics[of.TopicID].Partition(of.Partition)))
+	if isReplaced && (!baseline.Limited || end < baseline.Limit) {
+		baseline.Limited, baseline.Limit = true, end
 	}
 	return baseline, nil
 }
