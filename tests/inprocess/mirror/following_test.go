@@ -337,3 +337,28 @@ func TestAddRefusesWhatCannotWork(t *testing.T) {
 		b.mirror("status --wait 1m")
 	})
 }
+
+func TestWhatKafkaStreamsHasPurgedIsNoLoss(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.start("a", 1), w.start("b", 1)
+		retentions := map[string]string{"purged-repartition": "-1", "expiring-repartition": "3600000", "orders": "-1"}
+		for topic, retention := range retentions {
+			a.create(topic, 1, "retention.ms="+retention)
+			a.write(topic, "a")
+		}
+		b.follow(a)
+		heal := b.cutFrom(a)
+		time.Sleep(time.Minute) // No fetch is under way any more.
+		for topic := range retentions {
+			a.write(topic, "b", "c", "d")
+			a.trim(topic, 3)
+		}
+		heal()
+		b.expect("purged-repartition", "3:d")
+		b.expectReport("expiring-repartition-0 lacks", "orders-0 lacks")
+		status, err := b.node().Status(w.ctx)
+		if w.must(err); mentions(status.Problems, "purged-repartition-0 lacks") == nil {
+			t.Errorf("got %q, want no report of the purged topic", status.Problems)
+		}
+	})
+}

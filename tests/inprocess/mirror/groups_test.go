@@ -55,7 +55,7 @@ func TestCopiedOffsetsDoNotExpire(t *testing.T) {
 		a.write("orders", "a")
 		a.commit("readers", "orders", 1)
 		b.follow(a)
-		b.expectOffset("readers", "orders", "1@-1") // The offsets of a new topic follow in the next round.
+		w.must(same(b.offsetOf("readers", "orders"), "1@-1")) // A mirror is not current without its offsets.
 		b.commit("local", "orders", 1)
 		a.kill()
 		time.Sleep(2 * time.Minute)

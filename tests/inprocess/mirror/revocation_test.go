@@ -116,3 +116,37 @@ func TestTheSourceCannotLiftADenyOfAPromotedTopic(t *testing.T) {
 		b.expectAccess("DENY/User:ann later")
 	})
 }
+
+func TestReverseRevokesACLsWithoutUsersToo(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.guardedPair()
+		rule := a.allow("ann", kadm.NewACLs().Topics("orders"), kadm.OpRead)
+		b.mirror("promote m --yes")
+		b.revoke(rule)
+		b.setUser("bob", "password")
+		a.mirror("reverse m --yes --without users --credentials site --from " + b.seeds())
+		a.expectAccess("")
+	})
+}
+
+func TestAMirrorThatFollowsAgainAfterADrillRemovesWhatTheSourceHasDeleted(t *testing.T) {
+	for name, test := range map[string]struct{ topics, want string }{
+		"all topics":      {"", ""},
+		"one topic stays": {"payments", "ALLOW/User:ann ann"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.guardedPair()
+				a.setUser("ann", "password")
+				rule := a.allow("ann", kadm.NewACLs().Topics("orders"), kadm.OpRead)
+				b.expectAccess("ALLOW/User:ann ann")
+				b.mirror("failover m --yes")
+				a.deleteUser("ann")
+				a.revoke(rule)
+				b.follow(a, test.topics, "--credentials site")
+				time.Sleep(10 * time.Second)
+				b.expectAccess(test.want)
+			})
+		})
+	}
+}

@@ -3,6 +3,7 @@ package fetcher
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -103,7 +104,8 @@ func (a *Actor) onChecked(c *kit.Context, l *lane, cursors []*cursor, starts, en
 		switch err := p.tail.check(bounds{start.At, end.At, epochEnd.At, p.SourceEpoch, p.outOfRange}); {
 		case err != nil:
 			a.retry(c, p, err)
-		case start.At > max(p.tail.next, p.reported) && (p.tail.next > 0 || p.Progress.CurrentAt() > 0):
+		case start.At > max(p.tail.next, p.reported) && (p.tail.next > 0 || p.Progress.CurrentAt() > 0) &&
+			!a.isPurged(p):
 			losing = append(losing, p)
 		default:
 			passed = append(passed, p)
@@ -118,6 +120,14 @@ func (a *Actor) onChecked(c *kit.Context, l *lane, cursors []*cursor, starts, en
 	if outdated {
 		c.Parent().Tell(Outdated{})
 	}
+}
+
+// isPurged reports whether the source deletes the records of a partition only once they are processed. Kafka
+// Streams does so in its repartition topics, which it creates without a retention.
+func (a *Actor) isPurged(p *cursor) bool {
+	config := p.Replica.Config().Log
+	return strings.HasSuffix(p.place.Topic, "-repartition") && !a.assignment.KeepRetention &&
+		config.RetentionMs < 0 && config.RetentionBytes < 0
 }
 
 // maxNamedLosses bounds the partitions that one report of loss names.

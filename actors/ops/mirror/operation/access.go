@@ -18,6 +18,19 @@ func (a *addition) begins(part string) bool {
 	return api.Copies(&a.plan.Mirror, part) && !(a.plan.Replaces && api.Copies(&a.before, part))
 }
 
+// followsAgain reports whether the mirror takes the place of one that has ended, with the same source and all
+// of its topics, as after a drill. No application has moved then, so what that one has copied stays a copy.
+func (a *addition) followsAgain() bool {
+	current, planned := a.local.Image(), map[string]bool{}
+	for _, topic := range a.plan.Topics {
+		planned[topic.Name] = true
+	}
+	ended, found := image.FindMirror(current, a.plan.Mirror.Name)
+	hasMoved := func(topic *image.Topic) bool { return !planned[topic.Name] }
+	return found && ended.Cluster == a.plan.Mirror.Cluster && !a.request.Reverses &&
+		!slices.ContainsFunc(image.MirroredTopics(current, ended.Name), hasMoved)
+}
+
 // checkOneWay refuses to copy ACLs or users from a cluster that follows this one. Each side would take what
 // is deleted there for missing, and copy it back from the other.
 func (a *addition) checkOneWay(c *kit.Context, done steps.Done) {
@@ -62,11 +75,7 @@ func (a *addition) planReturn(*kit.Context) error {
 		a.plan.Notes = append(a.plan.Notes, "The source lacks these topics, which stay writable here: "+
 			api.Few(slices.Sorted(maps.Keys(own)))+".")
 	}
-	var copied map[string][]string
-	if a.probe.logins != nil {
-		copied = a.probe.logins.Copied
-	}
-	revocations := syncer.NewRevocations(a.local, &a.plan.Mirror, copied)
+	revocations := syncer.NewRevocations(a.local, &a.plan.Mirror, a.probe.copied)
 	if a.begins(api.Users) && a.probe.logins != nil {
 		revocations.AddLogins(a.probe.logins.Logins)
 	}

@@ -258,7 +258,7 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 			return isOver
 		})
 	disown := steps.InOrder()
-	if !a.plan.Replaces {
+	if !a.plan.Replaces && !a.followsAgain() {
 		disown = syncer.Disown(a.local, mirror.Name)
 	}
 	steps.InOrder(forget, disown, a.revoke, a.local.Submit(controller.SetMirror(*mirror)),

@@ -41,6 +41,7 @@ type probing struct {
 	acls     []rules.ACL
 	hasACLs  bool                  // The source has an authorizer, and has listed its ACLs.
 	logins   *image.ExportedLogins // nil unless the source has given them out
+	copied   map[string][]string   // see image.ExportedLogins
 }
 
 func (p *probing) refuse(format string, values ...any) {
@@ -194,11 +195,20 @@ func (p *probing) tryACLs(c *kit.Context, done steps.Done) {
 }
 
 func (p *probing) tryUsers(c *kit.Context, done steps.Done) {
-	if !api.Copies(&p.mirror, api.Users) {
+	// The response also tells a former source which of its ACLs were revoked since the switch.
+	copiesUsers := api.Copies(&p.mirror, api.Users)
+	if !copiesUsers && (!p.mirror.Reverses || !p.hasACLs) {
 		done(c, nil)
 		return
 	}
 	p.source.Users(c, func(c *kit.Context, there site.Users, err error) {
+		if there.Logins != nil {
+			p.copied = there.Logins.Copied
+		}
+		if !copiesUsers {
+			done(c, nil)
+			return
+		}
 		missing := syncer.WithoutLogin(p.local, p.acls, there.Names)
 		switch p.logins = there.Logins; {
 		case err != nil:

@@ -42,6 +42,7 @@ type groupChange struct {
 type groupSync struct {
 	*round
 	mirrored    map[string]*image.Topic // the topics whose offsets are copied
+	lacksTopic  bool                    // This round has created a topic, whose offsets the next one copies.
 	there, here site.Groups
 	changes     []groupChange
 	ends        site.Offsets // of the copies
@@ -65,6 +66,12 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 		}
 	}
 	g.failure = r.survey.Coordinators.Err
+	current := r.local.Image()
+	for _, source := range r.sourcesOf(image.MirroredTopics(current, r.mirror.Name)) {
+		state := current.Topic(source.Name).Copy
+		g.lacksTopic = g.lacksTopic || state.Follows() && !state.Paused && g.mirrored[source.Name] == nil
+	}
+	r.holdsOffsets = g.lacksTopic
 	list := r.source.List(r.survey.Brokers, g.there)
 	if len(r.promoting) > 0 { // No later round copies a group that this list lacks.
 		list = r.source.ListAll(r.sourceHasGroups, g.there)

@@ -84,7 +84,7 @@ func (g *groupSync) holdBack(c *kit.Context, done steps.Done) {
 		}
 	}
 	if !advances && !g.hasNamedStopped || planted.UncappedGroupOffsets {
-		g.held, g.offsetsAsOf = nil, g.began
+		g.holdNothing()
 		g.local.Measure(slices.Collect(maps.Keys(places)), g.ends)(c, done)
 		return
 	}
@@ -103,6 +103,12 @@ func (g *groupSync) holdBack(c *kit.Context, done steps.Done) {
 			return nil
 		}),
 	)(c, done)
+}
+
+func (g *groupSync) holdNothing() {
+	if g.held = nil; !g.lacksTopic {
+		g.offsetsAsOf = g.began
+	}
 }
 
 // finalTopics returns the topics of the promotions that were complete in the last round. Those get the newest
@@ -199,7 +205,7 @@ func (g *groupSync) chooseOffsets(now time.Time, newest *offsetSnapshot, places 
 	g.noteIdle(newest, places)
 	hasAllTopics := g.parts[api.Topics].Problem == "" // Otherwise a new one may not have been created.
 	if hasAllTopics && len(g.lacking(newest, places)) == 0 {
-		g.held, g.offsetsAsOf = nil, g.began
+		g.holdNothing()
 		return
 	}
 	g.held = cmp.Or(g.held, newest)
