@@ -77,7 +77,7 @@ func TestABackupKeepsItsChunksWhenTheClusterGoesBack(t *testing.T) {
 		c.write("orders", 0, 10, 20)
 		written := c.backup()
 		c = c.goBack(onCopy)
-		c.restoreTopic(Restore{As: "copy", Backup: written.Name}, "orders")
+		says(t, notes(c.restoreTopic(Restore{As: "copy", Backup: written.Name}, "orders")), "do not continue it")
 		c.reads("copy", 0, 0, 20)
 		c.Kill()
 

@@ -72,6 +72,8 @@ func (r *restore) leaveOutReplacements(all []*inventory) (topics []*Topic) {
 	for _, v := range all {
 		if v.isReplaced && !slices.Contains(topics, v.topic) {
 			topics = append(topics, v.topic)
+			r.note("The cluster has gone back to an older copy since this backup, so the later tiered records of %s "+
+				"do not continue it. They are left out, and stay in the bucket.", v.topic.Name)
 		}
 	}
 	for _, v := range all {
