@@ -75,8 +75,8 @@ type Copy struct {
 	Deadline int64  `json:"deadline,omitempty"` // of the promotion, in Unix milliseconds
 	Together int    `json:"together,omitempty"` // how many topics the promotion has
 	GivenUp  string `json:"given_up,omitempty"` // what the last promotion still waited for at its deadline
-	// ReadOnlyMillis is how long the promotion may keep its source read-only. With 0, which release 0.4.0
-	// stores, it seals the source without waiting for the copy, and until the deadline.
+	// ReadOnlyMillis is how long the promotion may keep its source read-only, which it then seals only once the
+	// copy has caught up. With 0 it does not wait for the copy, and the seal lasts until the deadline.
 	ReadOnlyMillis int64 `json:"read_only_ms,omitempty"`
 	// Fences lets a topic that was failed over make its former source read-only, once that can be reached.
 	Fences bool `json:"fences,omitempty"`

@@ -98,12 +98,12 @@ func (w *switching) awaitWritable() error {
 type Promote struct {
 	Selection
 	Timeout     time.Duration `name:"timeout" default:"2m" placeholder:"TIME" help:"Give up after this time, and leave the source in charge (default 2m)."`
-	ReadOnlyFor time.Duration `name:"read-only-for" placeholder:"TIME" help:"Give up once the source has been read-only for so long (default 10s). With the value of --timeout, it becomes read-only at once."`
+	ReadOnlyFor time.Duration `name:"read-only-for" placeholder:"TIME" help:"Let the copy catch up first, and give up once the source has been read-only for so long, such as 10s."`
 	DryRun      bool          `name:"dry-run" help:"Only check that nothing would hold up the promotion."`
 	Yes         bool          `name:"yes" short:"y" help:"Do not ask."`
 }
 
-const promoteRemark = "A Chronik source becomes read-only once the copy has caught up. Kafka does not, so " +
+const promoteRemark = "A Chronik source becomes read-only. Kafka does not, so " +
 	"stop or move its producers first: the promotion waits until it has been quiet for 5 s."
 
 // Run returns when the topics are writable, or the promotion has been given up.

@@ -52,16 +52,41 @@ func TestAPromotionThatCannotSucceedStopsNoProducer(t *testing.T) {
 				a.create("scratch", 1)
 				a.write("scratch", "s")
 				b.expect("scratch", "0:s")
-				w.must(mentions(b.mirror("promote m --dry-run"), "Nothing holds up the promotion of 2 topics"))
+				w.must(mentions(b.mirror("promote m --dry-run --read-only-for 10s"), "Nothing holds up the promotion of 2 topics"))
 				prepare(a, b)
-				b.refuses("promote m --dry-run", "a promotion would wait", reason)
-				pause, output := b.longestPause(a, "promote m --yes --timeout 30s")
+				b.refuses("promote m --dry-run --read-only-for 10s", "a promotion would wait", reason)
+				pause, output := b.longestPause(a, "promote m --yes --timeout 30s --read-only-for 10s")
 				if w.must(mentions(output, "was given up", reason)); pause > 100*time.Millisecond {
 					t.Errorf("a record has waited for %v at the source", pause)
 				}
 			})
 		})
 	}
+}
+
+func TestAPromotionWithoutABudgetSealsNoSourceThatLacksATopic(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		a.create("scratch", 1)
+		a.write("scratch", "s")
+		b.expect("scratch", "0:s")
+		a.delete("scratch")
+		b.refuses("promote m --dry-run", "has deleted the topic")
+		pause, output := b.longestPause(a, "promote m --yes --timeout 30s")
+		if w.must(mentions(output, "has deleted the topic")); pause > 100*time.Millisecond {
+			t.Errorf("a record has waited for %v at the source", pause)
+		}
+	})
+}
+
+func TestAPromotionWithoutABudgetOutlastsALongTransaction(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		open := a.begin("long", "orders", "c")
+		time.AfterFunc(time.Minute, func() { w.must(open.EndTransaction(w.ctx, kgo.TryCommit)) })
+		b.mirror("promote m --yes")
+		b.expect("orders", "0:a 1:b 2:c")
+	})
 }
 
 func TestAPromotionSealsOnceTheBacklogIsCopied(t *testing.T) {
@@ -71,7 +96,7 @@ func TestAPromotionSealsOnceTheBacklogIsCopied(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		a.flood("orders", 100)
 		ended := make(chan string, 1)
-		go func() { ended <- fmt.Sprintln(b.try("promote m --yes")) }()
+		go func() { ended <- fmt.Sprintln(b.try("promote m --yes --read-only-for 10s")) }()
 		time.Sleep(5 * time.Second)
 		a.write("orders", "meanwhile")
 		w.must(mentions(<-ended, "Promoted 1 topic"))

@@ -15,7 +15,7 @@ func (c *cluster) beginPromotion() {
 	c.t.Helper()
 	interrupted, cancel := context.WithTimeout(c.ctx, 3*time.Second)
 	defer cancel()
-	_, err := c.tryWithin(interrupted, "promote m --yes --read-only-for 2m")
+	_, err := c.tryWithin(interrupted, "promote m --yes")
 	c.must(mentions(err, "deadline"))
 }
 

@@ -88,7 +88,7 @@ func TestAPromotionThatCannotEndLeavesTheSourceInCharge(t *testing.T) {
 
 		interrupted, cancel := context.WithTimeout(w.ctx, 3*time.Second)
 		defer cancel()
-		_, err := b.tryWithin(interrupted, "promote m --yes --read-only-for 2m")
+		_, err := b.tryWithin(interrupted, "promote m --yes")
 		w.must(mentions(err, "deadline"))
 		a.expectSealed("orders")
 		w.must(open.EndTransaction(w.ctx, kgo.TryCommit))

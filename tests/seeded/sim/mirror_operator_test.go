@@ -270,7 +270,11 @@ func (p *sitePair) promote() {
 				obstacle = cmp.Or(obstacle, status.Waiting, topic.Name+" follows")
 			}
 			if !topic.Promoted && topic.Deadline.IsZero() {
-				return cmp.Or(p.standby.change(api.Change{Action: api.Promote, Timeout: 10 * time.Second}), obstacle)
+				request := api.Change{Action: api.Promote, Timeout: 10 * time.Second}
+				if p.world.options.seed%2 == 0 {
+					request.ReadOnlyFor = 5 * time.Second
+				}
+				return cmp.Or(p.standby.change(request), obstacle)
 			}
 		}
 		return obstacle

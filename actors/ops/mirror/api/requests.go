@@ -27,8 +27,6 @@ const (
 	DefaultMaxLag = 30 * time.Second
 	// DefaultTimeout is how long a promotion may take.
 	DefaultTimeout = 2 * time.Minute
-	// DefaultReadOnlyFor is how long a promotion may keep its source read-only.
-	DefaultReadOnlyFor = 10 * time.Second
 )
 
 // MaxLag returns how far a mirror may be behind.
@@ -124,8 +122,7 @@ type Change struct {
 	Rate    int64         `json:"rate,omitempty"`       // of Limit, in bytes per second; 0: no limit
 	DryRun  bool          `json:"dry_run,omitempty"`
 
-	// ReadOnlyFor is for Promote and Check; 0: DefaultReadOnlyFor. If it is not below the timeout, the source
-	// is sealed at once.
+	// ReadOnlyFor is for Promote and Check; see image.Copy.ReadOnlyMillis.
 	ReadOnlyFor time.Duration `json:"read_only_for_ns,omitempty"`
 	Fence       bool          `json:"fence,omitempty"` // of Failover; see image.Copy.Fences
 }

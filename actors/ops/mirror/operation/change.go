@@ -132,7 +132,7 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	}
 	// The syncer tells the topics of one promotion by their deadline, and waits until it sees all of them.
 	deadline := now.Add(timeout).UnixMilli()
-	readOnly := w.budget().Milliseconds()
+	readOnly := w.request.ReadOnlyFor.Milliseconds()
 	decided := syncer.Decided(w.local.Image(), w.mirror.Name)
 	for _, topic := range following {
 		isUnderWay := topic.Copy.Deadline > now.UnixMilli() || decided[topic.Copy.Deadline]
@@ -153,19 +153,12 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	}), w.checkSchemasLast()
 }
 
-// budget returns how long a promotion may keep its source read-only, and 0 for as long as it takes.
-func (w *change) budget() time.Duration {
-	if w.request.ReadOnlyFor >= cmp.Or(w.request.Timeout, api.DefaultTimeout) {
-		return 0
-	}
-	return cmp.Or(w.request.ReadOnlyFor, api.DefaultReadOnlyFor)
-}
-
 // check is the step that fails with what a promotion would wait for.
 func (w *change) check(c *kit.Context, done steps.Done) {
 	following := rules.Filter(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
 	w.source = site.Open(c, w.options.Connector, w.mirror)
-	syncer.CheckPromotion(w.local, w.source, following, w.budget())(c, func(c *kit.Context, err error) {
+	check := syncer.CheckPromotion(w.local, w.source, following, w.request.ReadOnlyFor)
+	check(c, func(c *kit.Context, err error) {
 		if err != nil {
 			err = fmt.Errorf("a promotion would wait: %w", site.Explain(err))
 		}

@@ -15,13 +15,12 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 )
 
-// Invariant: a promotion makes its source read-only only if it can expect to end soon, and only for a limited
-// time. For example, the source has deleted one topic of a hundred. That copy can never be complete, so a
-// seal would stop the producers of all the others in vain, until they give up their records.
+// Invariant: a promotion does not make its source read-only while a topic has a fault, or ACLs, users or
+// offsets cannot be copied. For example, the source has deleted one topic of a hundred. That copy can never
+// be complete, so a seal would stop the producers of all the others in vain.
 //
-// So the source stays writable until
+// An operator may give the seal a budget. Then the source also stays writable until
 //
-//   - no topic has a fault, and ACLs, users and offsets are being copied;
 //   - the transactions that were open at some measurement have ended, so none of them is abandoned;
 //   - the copy has needed at most a quarter of the budget to reach the ends of some measurement.
 
@@ -188,7 +187,7 @@ func (r *round) sealCaughtUp(c *kit.Context, m measurement, done steps.Done) {
 		if u.sealedAt.IsZero() && slices.ContainsFunc(site.PlacesOf(topics...), isSealed) {
 			u.sealedAt = c.Now()
 		}
-		if u.budget > 0 && u.sealedAt.IsZero() {
+		if u.sealedAt.IsZero() {
 			waitsFor := u.waitsFor(r, c.Now(), topics, m)
 			if r.waiting = cmp.Or(r.waiting, waitsFor); waitsFor != "" || len(topics) < topics[0].Copy.Together {
 				continue

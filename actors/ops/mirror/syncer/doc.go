@@ -7,7 +7,7 @@
 //	owns      its connections to the source; the outcome of the last round; what a promotion has measured;
 //	          the offsets that wait for records
 //	on panic  stopped; its parent builds a new one, whose first round compares everything again
-//	loses     the measurements of a promotion, which waits for a quiet source anew
+//	loses     the measurements of a promotion, which waits for a quiet source and counts its budget anew
 //	mailbox   one by one
 //	blocks    never
 //	receives  Changed, tick, kafkaclient.Continuation
@@ -33,7 +33,7 @@
 // A topic is promoted when two measurements in a row find that the copy has all that the source has, that no
 // transaction is open there, and that the source cannot change: a Chronik source is sealed, and any other has
 // been quiet for quietTime. The round between the two measurements is the last one that copies offsets. The
-// source is sealed only once the copy has caught up (catch_up.go). At its deadline, or when the seal has used
+// source is sealed only after the checks of catch_up.go. At its deadline, or when the seal has used
 // its budget, a promotion is given up, and the next round unseals the source (sealing.go).
 //
 // The package is imported by actors/ops/mirror/assigner and actors/ops/mirror/operation.
