@@ -14,10 +14,12 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// A copy may have producers from several clusters that counted their ids from 0: its source, another source,
-// and this cluster before its upgrade. A batch of such a producer may share its id and its sequences with an
-// earlier batch of another one. So it is a duplicate only if it also has the timestamp of that batch, or its
-// keys, values and headers if the broker sets the timestamps.
+// A partition may have producers from several clusters that counted their ids from 0: the source of a copy,
+// another cluster whose clients have moved here, and this cluster before its upgrade. A batch of such a
+// producer may share its id and its sequences with an earlier batch of another one. So it is a duplicate only
+// if it also has the timestamp of that batch, or its keys, values and headers if the broker sets the
+// timestamps. Outside of copies the records always decide against a different timestamp, since Kafka takes a
+// retry that was built again for a duplicate.
 
 // answerDuplicate answers as Kafka does, with the offset and the largest timestamp of the original, whatever
 // the timestamp type. The answer waits until the original is committed.
@@ -25,11 +27,11 @@ func (p *Preparer) answerDuplicate(b batch.Batch, original *partitionlog.BatchMe
 	answer := Appended{
 		BaseOffset: original.BaseOffset, AppendTime: original.Timestamp, LogStart: p.start, Duplicate: true,
 	}
-	switch {
-	case p.baseTerm == 0 || b.ProducerID() >= image.MinRangedProducerID:
-	case b.TimestampType() == batch.LogAppendTime:
+	switch differs := b.MaxTimestamp() != original.Timestamp; {
+	case b.ProducerID() >= image.MinRangedProducerID:
+	case b.TimestampType() == batch.LogAppendTime, differs && p.baseTerm == 0:
 		return applier.Prepared{Wait: true, Answer: SuspectedDuplicate{answer, slices.Clone(b)}}
-	case b.MaxTimestamp() != original.Timestamp:
+	case differs:
 		return refuse(errAnotherProducer(b))
 	}
 	return applier.Prepared{Wait: true, Answer: answer}

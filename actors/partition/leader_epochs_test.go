@@ -64,6 +64,21 @@ func TestACopyDoesNotTakeAnotherProducersBatchForADuplicate(t *testing.T) {
 	}
 }
 
+func TestAnOrdinaryTopicTellsProducersWithOneIDApartByTheirRecords(t *testing.T) {
+	b := newBench(t)
+	at := func(timestamp int64, value string) Append {
+		record := batch.Record{Timestamp: timestamp, Value: []byte(value)}
+		return Append{Batch: batch.Build(batch.Options{Producer: &batch.Producer{}}, record)}
+	}
+	b.apply(b.propose(at(1000, "first")).Data)
+	for value, want := range map[string]protocol.Code{"first": 0, "other": protocol.OutOfOrderSequenceNumber} {
+		answer, err := b.propose(at(1001, value)).Answer.(SuspectedDuplicate).Confirm(b.replica)
+		if code(err) != want || answer.Duplicate != (err == nil) {
+			t.Errorf("got %+v and %v for the value %s, want %v", answer, err, value, want)
+		}
+	}
+}
+
 func TestTheEpochInWhichTheLeaderWritesEndsAfterItsProposals(t *testing.T) {
 	b := newCopy(t)
 	wantEnd := func(when string, asked, current protocol.LeaderEpoch, want protocol.Offset) {

@@ -37,10 +37,14 @@ func (c *cluster) checkCopies(ctx context.Context) error {
 }
 
 // warnOfLowEpochs names the copies whose leader epochs are not safely above those of the source. An older
-// version or the operator has created such a topic.
+// version or the operator has created such a topic. It also names the copies of copies, since a partition
+// knows only its last fork offset.
 func (r *run) warnOfLowEpochs(copies map[string]*log) {
-	var names []string
+	var names, recopied []string
 	for _, topic := range r.Topics {
+		if topic.original.Epoch > image.MinBaseTerm {
+			recopied = append(recopied, topic.Name)
+		}
 		if copy := copies[topic.Name]; copy != nil && copy.original.Epoch < topic.original.Epoch+image.CopyGap {
 			names = append(names, topic.Name)
 		}
@@ -48,5 +52,9 @@ func (r *run) warnOfLowEpochs(copies map[string]*log) {
 	if len(names) > 0 {
 		r.warn("the leader epochs of %s overlap with those of the source, so consumers that keep running through "+
 			"the move may skip or repeat records. Restart them, or delete the copy and import again.", few(names))
+	}
+	if len(recopied) > 0 {
+		r.warn("the source has itself restored or copied %s. Restart the consumers that have read nothing since "+
+			"then, which may otherwise skip records.", few(recopied))
 	}
 }

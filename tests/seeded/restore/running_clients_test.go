@@ -283,7 +283,12 @@ func TestConsumersKeepRunningThroughARestore(t *testing.T) {
 				from.stop()
 				s.bucket.setFault(fault{})
 				restored := s.startCluster(1)
-				must(restored.run(&backup.Restore{From: mountPoint, Backup: name, Yes: true}, nil))
+				var report jobs.Report
+				must(restored.run(&backup.Restore{From: mountPoint, Backup: name, Yes: true}, &report))
+				warns := strings.Contains(fmt.Sprint(report.Notes), "restored or copied before")
+				if want := round > 0 || test.configs[kafkaconfig.CopyOf] != nil; warns != want && test.backup == "" {
+					failf("restore %d: got the notes %q, want one about idle consumers: %t", round, report.Notes, want)
+				}
 				s.bucket.setFault(noUploads)
 				restored.send(values)
 				s.current.Store(restored)

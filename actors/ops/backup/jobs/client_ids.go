@@ -39,19 +39,41 @@ func (r *restore) skipProducerIDs(ctx context.Context) error {
 	return nil
 }
 
-// noteOldEpochs warns if copyConfigs cannot raise the leader epochs.
+// noteOldEpochs names the topics whose consumers may not learn from the leader epochs that records are gone.
 func (r *restore) noteOldEpochs() {
 	if !r.Env.Image().Reads(image.PolicyFormat) {
 		r.note("A node runs an older version, so the leader epochs of the restored topics start over: restart " +
 			"their consumers, which may otherwise skip or repeat records.")
+		return
 	}
+	var copies []string // A partition knows only its last fork offset.
+	for _, topic := range r.report.Topics {
+		wasCopy := topic.was != nil && topic.was.FirstTerm > image.MinBaseTerm
+		if !r.renames() && (wasCopy || r.ownersSince(topic) > 0) {
+			copies = append(copies, topic.Name)
+		}
+	}
+	if len(copies) > 0 {
+		r.note("These topics were restored or copied before. Restart their consumers that have read nothing since "+
+			"then, which may otherwise skip records: %s.", named(copies))
+	}
+}
+
+// renames reports whether the topic gets another name.
+func (r *restore) renames() bool { return !r.takesOver && r.opts.As != "" && r.opts.As != r.opts.Topics[0] }
+
+// ownersSince returns how many other clusters have taken the bucket over since the backup of a topic.
+func (r *restore) ownersSince(topic *Topic) uint64 {
+	if !r.takesOver {
+		return 0
+	}
+	return uint64(max(0, int64(r.ownership.Owner)-int64(topic.source.owner)-1))
 }
 
 // copyConfigs returns the configs that create a topic with leader epochs above those of its original. A topic
 // that gets another name has no running consumers.
 func (r *restore) copyConfigs(topic *Topic) map[string]*string {
-	renamed := !r.takesOver && r.opts.As != "" && r.opts.As != r.opts.Topics[0]
-	if renamed || !r.Env.Image().Reads(image.PolicyFormat) {
+	if r.renames() || !r.Env.Image().Reads(image.PolicyFormat) {
 		return map[string]*string{}
 	}
 	var original kafkaconfig.Original
@@ -60,8 +82,7 @@ func (r *restore) copyConfigs(topic *Topic) map[string]*string {
 	}
 	if r.takesOver {
 		// The owners since the backup may have restored it too, with epochs that began above assumedEpoch.
-		between := max(0, int64(r.ownership.Owner)-int64(topic.source.owner)-1)
-		original.Epoch += uint64(between) * epochsPerOwner
+		original.Epoch += r.ownersSince(topic) * epochsPerOwner
 		original.Epoch = max(original.Epoch, assumedEpoch+uint64(r.ownership.Owner)*epochsPerOwner)
 	}
 	original.Epoch = min(original.Epoch, math.MaxInt32)
