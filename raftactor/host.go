@@ -273,7 +273,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		NeedsRepair: h.config.Lost.needsRepair,
 		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(u.spec.Group),
 		Skip:        h.config.Skip, ReportSkip: h.config.ReportSkip, Clock: &h.clock,
-		DefersLoss: u.spec.DefersLoss, SkipsAfter: u.spec.SkipsAfter,
+		DefersLoss: u.spec.DefersLoss, SkipsAfter: u.spec.SkipsAfter, Adoptable: u.spec.Adoptable,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

@@ -33,9 +33,10 @@ type Spec struct {
 	// which it starts; see group.Config.
 	Former []wal.GroupID
 	Term   uint64
-	// DefersLoss and SkipsAfter are those of group.Config.
+	// DefersLoss, SkipsAfter and Adoptable are those of group.Config.
 	DefersLoss bool
 	SkipsAfter func(term uint64) int
+	Adoptable  func(former wal.State) (_ *wal.State, ready bool)
 	// Open opens the machine. It runs in the applier's turn, and again whenever the unit is rebuilt.
 	Open applier.Open
 	// Prompt sends each new commit index to the followers at once, for groups whose followers have waiting

@@ -11,13 +11,14 @@ import (
 
 // Actor is the actor of one replica. See the package comment for its card.
 type Actor struct {
-	replica   *Replica
-	options   *Options
-	waiters   waiters
-	known     group.LeaderChanged // the last leader change that the group reported
-	unstarted int                 // how often Missed has found the group not started
-	deleting  bool
-	keepLog   bool // the log is kept when the replica is deleted
+	replica     *Replica
+	options     *Options
+	waiters     waiters
+	known       group.LeaderChanged // the last leader change that the group reported
+	unstarted   int                 // how often Missed has found the group not started
+	untruncated bool                // a truncation has failed
+	deleting    bool
+	keepLog     bool // the log is kept when the replica is deleted
 }
 
 // Spec returns how to spawn the actor of a replica.
@@ -66,6 +67,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.setOffline(c, false)
 	case missed:
 		a.onMissed(c, m)
+	case truncate:
+		a.onTruncate(c)
 	case Delete:
 		a.onDelete(c, m)
 	case raftactor.Stopped:
@@ -92,7 +95,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 			Group: replica.Group, Name: replica.Name(), Replica: replica.ID, Storage: StorageOf(options.Shard),
 			Voters: replica.Voters, Preferred: replica.Preferred,
 			Former: replica.Former, Term: replica.FirstTerm, AnySource: true,
-			DefersLoss: true, SkipsAfter: replica.skipsAfter,
+			DefersLoss: true, SkipsAfter: replica.skipsAfter, Adoptable: replica.adoptable,
 			Refuses: func(data []byte) bool { return replica.pinsTooMuch() || options.refuses(data) },
 			Open: func(state []byte, rebuild bool) (applier.Machine, error) {
 				return OpenMachine(replica, options, state, rebuild)
@@ -103,6 +106,17 @@ func (a *Actor) onStarted(c *kit.Context) {
 		},
 		ReplyTo: c.Self(),
 	})
+}
+
+// onTruncate only logs an error, since the group asks again.
+func (a *Actor) onTruncate(c *kit.Context) {
+	if a.deleting {
+		return
+	}
+	if err := a.options.maybeTruncate(a.replica); err != nil && !a.untruncated {
+		a.untruncated = true
+		c.Log().Error().Err(err).Msg("a partition stays offline until its log can be truncated")
+	}
 }
 
 // onGroupStarted sends a newly started group the target membership that arrived before it ran. If the group

@@ -23,7 +23,8 @@ import (
 //	sealed     retry, or refused   of open transactions retention      nobody
 //
 // The producers of a topic that is being promoted retry too. A sealed partition refuses transactional batches
-// for good, so that their producers abort, and its end is final once no transaction is open.
+// for good, so that their producers abort, and its end is final once no transaction is open. A frozen
+// partition admits nothing that changes its log (truncation.go).
 
 // phase returns the phase at the tail of the log. The metadata of this node may lag behind the log, so it can
 // close the partition early, but only the log opens a partition that the log has closed.
@@ -53,6 +54,8 @@ var (
 		"the topic is read-only until its import has ended; repeat the import if it was interrupted")
 	errMirrored = protocol.Errorf(protocol.PolicyViolation,
 		"the topic is a read-only mirror of another cluster; write there, or run mirror promote")
+	errDrill = protocol.Errorf(protocol.PolicyViolation,
+		"the topic is in a drill, and keeps its records for mirror discard")
 	errPromoting = protocol.Errorf(protocol.NotEnoughReplicas,
 		"the topic is a mirror that is being promoted, and takes records soon")
 )
@@ -61,12 +64,20 @@ const sealedText = "the topic is read-only, since a standby cluster takes it ove
 
 // guard returns the answer to a request that the phase does not admit.
 func (p *Preparer) guard(request any) (answer applier.Prepared, closed bool) {
+	if p.copy.Frozen {
+		if answer, closed = p.guardFrozen(request); closed {
+			return answer, true
+		}
+	}
 	phase := p.phase()
 	if copied, is := request.(AppendCopied); is {
 		err := p.admitCopied(&copied, phase)
 		return applier.Prepared{Err: err}, err != nil
 	}
 	if phase == image.Writable {
+		if r, is := request.(DeleteRecords); is && r.OfClient && p.config().Copy.InDrill() {
+			return refuse(errDrill), true
+		}
 		return answer, false
 	}
 	restoring := phase == image.Restoring || phase == image.Adopting
@@ -80,7 +91,7 @@ func (p *Preparer) guard(request any) (answer applier.Prepared, closed bool) {
 		if restoring {
 			return applier.Prepared{Err: errRestoring}, true
 		}
-		if phase == image.Importing || phase == image.Sealed && p.isOpen(r.ProducerID) {
+		if phase == image.Importing || phase == image.Sealed && p.isOpen(r.ProducerID) && !p.copy.Frozen {
 			return answer, false
 		}
 		if r.Expected != nil {

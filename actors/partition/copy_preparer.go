@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -27,7 +28,7 @@ func (p *Preparer) prepareFollow() applier.Prepared {
 	p.session = uint64(p.epoch)<<32 | uint64(p.sessions)
 	followed := Followed{Session: p.session, Start: p.start, End: p.next, State: p.copy}
 	p.producers.EachTransaction(func(producer int64, first protocol.Offset) {
-		followed.Open = append(followed.Open, OpenTransaction{producer, first})
+		followed.Open = append(followed.Open, OpenTransaction{Producer: producer, First: first})
 	})
 	return applier.Prepared{Answer: followed, Wait: true}
 }
@@ -55,7 +56,7 @@ func (p *Preparer) prepareNoteSource(r NoteSource) applier.Prepared {
 }
 
 func (p *Preparer) proposeCopyState(state CopyState) applier.Prepared {
-	if state.Number++; state.Phase != image.Following {
+	if state.Number++; state.Phase != image.Following || state.Frozen {
 		p.session = 0
 	}
 	p.copy, p.baseTerm = state, max(p.baseTerm, state.BaseTerm)
@@ -79,12 +80,18 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 	if state.Failure == salvagedFailure { // The failure may end here, but the records stay lost.
 		state.LostBelow = p.next
 	}
-	switch {
+	if state.Last.Next > p.next { // A truncation has removed that batch.
+		state.Last = Fingerprint{}
+	}
+	switch state.Frozen = r.Target.Frozen; {
+	case state.Frozen && state.follows():
+	case state.Frozen:
+		state.Phase = image.Sealed
 	case r.Target.Follows():
 		p.becomeFollowing(&state, &r)
 	case state.follows():
 		state.Phase, state.Failure, state.Fork = image.Aborting, "", p.fork(r.SourceEnd)
-		state.Fork.At, state.Fork.CurrentAt = r.Now, max(state.CurrentAt, r.CurrentAt)
+		state.Fork.At, state.Fork.CurrentAt = r.Now, cmp.Or(r.Target.CutAt, max(state.CurrentAt, r.CurrentAt))
 		if state.hasLost(&r.Target, r.Partition, p.start) {
 			state.Fork.CurrentAt = 0
 		}
@@ -100,11 +107,21 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 }
 
 func (p *Preparer) becomeFollowing(state *CopyState, r *ApproachCopy) {
-	if !state.follows() {
+	switch {
+	case r.Target.Discards && p.copy.Frozen: // It checks its source as after a pause.
+		if state.Fork != nil {
+			state.CurrentAt, state.Fork = state.Fork.CurrentAt, nil
+		}
+		state.Phase, state.Failure, state.Attempt, state.Began = image.Following, "", 0, p.next
+	case state.follows():
+	default:
 		*state = CopyState{
 			Number: state.Number, Since: state.Since, BaseTerm: state.BaseTerm, Phase: image.Following,
 			Cluster: r.Target.Cluster, Source: r.Target.Source, Began: p.next, CurrentAt: r.Target.CurrentAt,
 			SourceEpoch: protocol.NoLeaderEpoch,
+		}
+		if p.next == 0 { // An empty log misses nothing that the source has deleted.
+			state.CurrentAt = 0
 		}
 	}
 	if r.Target.Retry {
@@ -122,7 +139,7 @@ func (p *Preparer) fork(sourceEnd protocol.Offset) *Fork {
 	p.producers.EachTransaction(func(producer int64, first protocol.Offset) {
 		fork.Stable = min(fork.Stable, first)
 		if fork.AbortedCount++; fork.AbortedCount <= maxListedTransactions {
-			fork.Aborted = append(fork.Aborted, OpenTransaction{producer, first})
+			fork.Aborted = append(fork.Aborted, OpenTransaction{Producer: producer, First: first})
 		}
 	})
 	return fork

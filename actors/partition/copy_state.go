@@ -22,6 +22,8 @@ import (
 //	           the topic no longer follows      aborting
 //	aborting   no transaction is open any more  writable, or sealed
 //	sealed     the topic is not sealed anymore  writable, or following
+//
+// A frozen partition keeps the phase following or failed, and is sealed otherwise.
 type CopyState struct {
 	Number uint64          `json:"number"` // of the commands so far, so that replaying one changes nothing
 	Phase  image.CopyPhase `json:"phase"`
@@ -30,6 +32,9 @@ type CopyState struct {
 	BaseTerm uint64 `json:"base_term,omitempty"`
 	Attempt  uint64 `json:"attempt,omitempty"` // of the promotion that has sealed the partition
 	Failure  string `json:"failure,omitempty"`
+	Frozen   bool   `json:"frozen,omitempty"` // see truncation.go
+	// Transactional says that the partition has copied records of transactions.
+	Transactional bool `json:"transactional,omitempty"`
 
 	// Cluster and Source are the ids of the cluster and the topic that the partition follows or has followed.
 	Cluster string          `json:"cluster,omitempty"`
@@ -72,10 +77,7 @@ type Fork struct {
 }
 
 // OpenTransaction is a transaction that has records in a partition, and no marker.
-type OpenTransaction struct {
-	Producer int64           `json:"producer_id"`
-	First    protocol.Offset `json:"first_offset"`
-}
+type OpenTransaction = image.OpenTransaction
 
 // maxListedTransactions bounds Fork.Aborted, which every later command repeats.
 const maxListedTransactions = 100
@@ -170,7 +172,7 @@ func (s *CopyState) Reached(target *image.Copy) bool {
 	case s.Since >= target.Since:
 		return true
 	}
-	return s.Phase == image.Writable && !target.Follows() && !target.Is(image.Sealed)
+	return s.Phase == image.Writable && !target.Follows() && !target.Is(image.Sealed) && !target.Frozen
 }
 
 // took notes a batch that has been appended or proposed.
@@ -179,6 +181,7 @@ func (s *CopyState) took(b batch.Batch) {
 		s.Last = Fingerprint{
 			Base: b.BaseOffset(), Next: b.NextOffset(), Epoch: s.SourceEpoch, CRC: b.CRC(), Count: b.Count(),
 		}
+		s.Transactional = s.Transactional || b.IsTransactional()
 	}
 }
 

@@ -8,10 +8,10 @@
 //	on panic  stopped; the manager builds a new one, which asks the group for its leadership again
 //	loses     waiters: waiting fetches reach their own deadline and answer with the records there are
 //	mailbox   one by one
-//	blocks    on disk, only while it deletes its directory
+//	blocks    on disk, only while it deletes its directory or truncates the log of a former group
 //	receives  Wait, Unwait, advanced, SetMembers, Delete, group.LeaderChanged, group.MembersChanged,
 //	          raftactor.Started, raftactor.Described, raftactor.Offline, raftactor.Online, raftactor.Stopped,
-//	          missed
+//	          missed, truncate
 //	sends     Woken to waiters, Led and Deleted to the manager, raftactor.Start and Stop to the host,
 //	          group.Want and group.TellMembers to the group, CopyLed to the actor mirrors
 //
@@ -58,7 +58,8 @@
 //
 // The state of share groups (package shares) and the CopyState are tables beside the log (tables.go). If a
 // partition has never had a share group or a mirror, its checkpoints and snapshots omit them. One phase
-// guards a partition that an import, a restore or a mirror fills (copy_guard.go).
+// guards a partition that an import, a restore or a mirror fills (copy_guard.go). Where its history has
+// forked from that of another cluster, a new Raft group gives up its end (truncation.go).
 //
 // A replica that is too far behind for the Raft log gets the missing offsets by snapshot transfer from the
 // segments of another replica (snapshot_transfer.go), in chunks that partitionlog defines.

@@ -32,7 +32,9 @@ func (r *Replica) EpochEnd(view *partitionlog.View, asked, current protocol.Lead
 func (r *Replica) appliedEpochEnd(view *partitionlog.View, asked, current protocol.LeaderEpoch,
 ) (protocol.LeaderEpoch, protocol.Offset) {
 	base, recorded := protocol.LeaderEpoch(r.baseTerm()), view.LatestEpoch()
-	switch {
+	switch truncated := r.truncation.order; {
+	case truncated.Removed(asked) && asked < base:
+		return asked, min(max(truncated.End, view.Start()), view.End())
 	case asked >= 0 && asked < base:
 		// The consumer has read the original or the copied records. Both agree up to the fork offset.
 		return asked, view.StartAbove(base)

@@ -38,6 +38,7 @@ type Replica struct {
 	Waiters    kit.Address   // the replica's actor, which receives Wait and Unwait
 
 	skipsAfter func(term uint64) int // see SkipFormer
+	truncation truncationState
 
 	shard      *shard.Shard // see ShardOf
 	log        atomic.Pointer[partitionlog.Log]
@@ -185,6 +186,7 @@ func (r *Replica) Reconfigure(config *Config) {
 
 // publishLog is called by the machine once its log is open.
 func (r *Replica) publishLog(log *partitionlog.Log) {
+	partitionlog.HoldCompaction(log, func() protocol.Offset { return HoldOf(r).Stable })
 	r.log.Store(log)
 	r.changes.Changed()
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/internal/countdown"
@@ -47,6 +48,9 @@ type Config struct {
 	// SkipsAfter says how many entries of Skip the first initial voter appends to the log that it adopts, by
 	// the term of its last entry. nil stands for none.
 	SkipsAfter func(term uint64) int
+	// Adoptable returns what an initial voter adopts of the log of a former group, or nil for all of it. It
+	// must not block, and is asked again until it is ready. It may be nil.
+	Adoptable func(former wal.State) (_ *wal.State, ready bool)
 	// ReportSkip is that of CoreConfig.
 	ReportSkip ReportSkip
 
@@ -81,8 +85,9 @@ type Actor struct {
 	handed        uint64                 // see applier.Apply.Preceding
 	progress      *atomic.Uint64         // see applier.Config
 	loads         loads
-	failedSources int     // see nextSource
-	recopy        *recopy // nil unless the replica is being copied again
+	adoptPause    time.Duration // before Config.Adoptable is asked again; 0 if it never had to be
+	failedSources int           // see nextSource
+	recopy        *recopy       // nil unless the replica is being copied again
 }
 
 // Spec returns the actor of a group, to be spawned by the host. A failure of the applier escalates to this
@@ -157,6 +162,8 @@ func (a *Actor) handle(c *kit.Context, message any) {
 		a.check(c, m)
 	case walactor.Loaded:
 		a.loaded(c, m)
+	case adoptAgain:
+		a.adoptLog(c, walactor.Loaded(m))
 	case walactor.Appended:
 		a.appended(c, m)
 	case janitor.Capture:

@@ -3,10 +3,12 @@ package group
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
@@ -24,7 +26,8 @@ import (
 //
 // For raft this is one log that continues in a later term with other voters. No member of the former group
 // can interfere, since messages carry their group id. The initial voters must be so few that the first leader
-// needs all their votes, or it might lack an entry that another one knows to be committed.
+// needs all their votes, or be all voters of the former group. Otherwise that leader might lack an entry that
+// another one knows to be committed.
 //
 // The end of the adopted log stays at its offsets, even if it is not known to be committed. For example, A
 // leads and stores entry 6. Either B stores it too and A acknowledges it, or B and C elect another leader and
@@ -39,6 +42,17 @@ func (a *Actor) adoptLog(c *kit.Context, m walactor.Loaded) {
 		a.initialize(c, a.config.Former[slices.Index(a.config.Former, m.Group)+1:])
 		return
 	}
+	if a.config.Adoptable != nil {
+		whole, _ := splitRemnant(m.State)
+		adoptable, ready := a.config.Adoptable(whole)
+		if !ready {
+			a.awaitAdoptable(c, m)
+			return
+		}
+		if adoptable != nil {
+			m.State = *adoptable
+		}
+	}
 	if a.config.Voters[0] == a.config.Replica {
 		m.State = a.config.completed(m.State)
 	}
@@ -46,10 +60,24 @@ func (a *Actor) adoptLog(c *kit.Context, m walactor.Loaded) {
 	if err != nil {
 		panic(err)
 	}
-	c.Log().Warn().Str("group", a.config.Name).Uint64("replica", a.config.Replica).
-		Msg(fmt.Sprintf("replaces a group that lost its majority; keeps %d entries after the checkpoint",
-			len(first.Entries)))
+	if a.adoptPause > 0 {
+		c.Log().Info().Str("group", a.config.Name).Msg("continues the truncated log of a former group")
+	} else {
+		c.Log().Warn().Str("group", a.config.Name).Uint64("replica", a.config.Replica).
+			Msg(fmt.Sprintf("replaces a group that lost its majority; keeps %d entries after the checkpoint",
+				len(first.Entries)))
+	}
 	a.write(c, first)
+}
+
+// adoptAgain repeats the state of a former group that Config.Adoptable has not had ready.
+type adoptAgain walactor.Loaded
+
+var adoptBackoff = backoff.Policy{Min: 5 * time.Millisecond, Max: time.Second}
+
+func (a *Actor) awaitAdoptable(c *kit.Context, m walactor.Loaded) {
+	a.adoptPause = adoptBackoff.Next(a.adoptPause)
+	c.After(a.adoptPause, adoptAgain(m))
 }
 
 // completed returns the log of a former group as the first initial voter adopts it: with the fillers that an

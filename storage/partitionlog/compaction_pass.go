@@ -65,7 +65,7 @@ func (c *Compaction) selectRange() error {
 	if l.producersEnd < l.end || c.from >= c.to && !c.purging {
 		return ErrNothingToCompact
 	}
-	c.spans = c.spans[:0]
+	c.spans, l.passEnd = c.spans[:0], max(l.passEnd, c.to)
 	for i := range c.view.segments {
 		sp := c.view.span(i)
 		if sp.active || sp.base >= c.to {

@@ -261,7 +261,7 @@ func (o *opening) readProgress() (compactionProgress, error) {
 //	else                                                 it was given up before
 func (o *opening) finishSwap() (*manifestEntry, error) {
 	p, err := o.readProgress()
-	if err != nil {
+	if err = errors.Join(err, o.readReceived()); err != nil {
 		return nil, err
 	}
 	f := o.log.files

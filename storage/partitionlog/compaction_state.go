@@ -43,8 +43,12 @@ type leasedLimit struct {
 func (l *Log) LimitCompaction(until int64) { l.limit.Store(&leasedLimit{l.View().LastStable(), until}) }
 
 func (l *Log) compactionLimit(now int64) protocol.Offset {
-	if limit := l.limit.Load(); limit != nil && now < limit.until {
-		return limit.offset
+	held := protocol.Offset(math.MaxInt64)
+	if hold := l.hold.Load(); hold != nil {
+		held = (*hold)()
 	}
-	return math.MaxInt64
+	if limit := l.limit.Load(); limit != nil && now < limit.until {
+		return min(limit.offset, held)
+	}
+	return held
 }

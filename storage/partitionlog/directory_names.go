@@ -76,7 +76,7 @@ func isTemporary(name string) bool {
 		return false
 	}
 	if target == nameEpochs || target == nameMetadata || target == nameManifest || target == nameProgress ||
-		target == nameKeys || target == nameSpool || target == nameGivenUp {
+		target == nameKeys || target == nameSpool || target == nameGivenUp || target == namePurged {
 		return true
 	}
 	_, _, ok = parseName(target)

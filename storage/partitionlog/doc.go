@@ -173,6 +173,10 @@
 //
 // If no copy is intact, a Salvage replaces the damaged batches of a stopped node with fillers (salvage.go).
 //
+// # Truncation
+//
+// Truncated gives a new Raft group a State that ends earlier (truncation.go).
+//
 // # What it does not do
 //
 // It does not replicate, does not know leaders or requests, has no goroutine of its own and logs nothing.

@@ -57,7 +57,9 @@ type Log struct {
 	recentBytes  int64      // that were appended; each capture halves them
 	erasing      sync.Mutex // held during Shared.Erase
 	deadline     compactionDeadline
-	limit        atomic.Pointer[leasedLimit] // see LimitCompaction
+	limit        atomic.Pointer[leasedLimit]            // see LimitCompaction
+	hold         atomic.Pointer[func() protocol.Offset] // see HoldCompaction
+	passEnd      protocol.Offset                        // the highest end of a compaction in this process
 	// epochsWritten is the history that leader-epoch-checkpoint holds.
 	epochsWritten epochs
 	captures      uint64 // so far

@@ -40,8 +40,6 @@ type files struct {
 	named, namesSynced atomic.Uint64
 	// made is the number of the directory among those that its parent has got, see parentNames.
 	made uint64
-	// absent is set while the directory of a new log is not created yet.
-	absent atomic.Bool
 	// metadata is the content of partition.metadata as long as that is not durable. The file was written and
 	// closed, so it is written once more: a later sync would not report that the data was lost. Guarded by
 	// the lock of flushes.
@@ -67,6 +65,10 @@ type files struct {
 	// swapped says that chronik-compaction names a swap of segments that is over. Guarded by the lock
 	// of flushes.
 	swapped bool
+	// absent is set while the directory of a new log is not created yet.
+	absent atomic.Bool
+	// received is the end of the last snapshot transfer to a compacted log; see compaction_received.go.
+	received atomic.Int64
 	// snapshot is the producer snapshot that is on disk and durable, nil if there is none.
 	snapshot atomic.Pointer[snapshotRef]
 	// remoteDurable is the number of the table of remote segments that the last flush has made durable.

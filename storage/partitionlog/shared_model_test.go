@@ -103,6 +103,7 @@ type modelReplica struct {
 	epoch   protocol.LeaderEpoch
 	deposed protocol.LeaderEpoch // counts the deposed leaders
 	now     int64
+	since   uint64 // the Raft index of the last truncation
 
 	group wal.GroupID
 	// These Raft indexes say how far the WAL matches, how far it is synced, and where its checkpoint is.
@@ -210,6 +211,14 @@ func (r *modelReplica) open(how Mode) error {
 }
 
 func (n *modelNode) run(steps int) error {
+	if err := n.play(steps); err != nil {
+		return err
+	}
+	n.dieIn = 0
+	return n.finish()
+}
+
+func (n *modelNode) play(steps int) error {
 	for step := range steps {
 		r := n.replicas[n.rng.IntN(len(n.replicas))]
 		name, err := r.step()
@@ -228,8 +237,7 @@ func (n *modelNode) run(steps int) error {
 				step, r.number, name, v.Start(), v.End(), r.log.active.base, r.log.sortable, r.log.captureShared().ranges)
 		}
 	}
-	n.dieIn = 0
-	return n.finish()
+	return nil
 }
 
 func (r *modelReplica) step() (string, error) {

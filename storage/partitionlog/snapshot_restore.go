@@ -121,6 +121,9 @@ func (l *Log) beginRestore(kind byte, body []byte) error {
 	if err := l.notePurged(h.purged); err != nil {
 		return err
 	}
+	if err := l.noteReceived(&h); err != nil {
+		return err
+	}
 	l.restoring = &restore{header: h, next: h.from}
 	if l.remote != nil {
 		l.publish()

@@ -39,6 +39,9 @@ const (
 	SkipDivergenceCheck    = false
 	CurrentWithoutContact  = false
 	UncappedGroupOffsets   = false
+	TruncateWithoutOpen    = false
+	KeepOffsetsAfterCut    = false
+	IgnoreFormerSource     = false
 	PromoteUnsealed        = false
 	VoteAfterSalvage       = false
 )

@@ -39,6 +39,12 @@ var (
 	CurrentWithoutContact bool
 	// UncappedGroupOffsets has a mirror commit the source's offsets also beyond the end of the copy.
 	UncappedGroupOffsets bool
+	// TruncateWithoutOpen has a truncated log forget the transactions that are open at its new end.
+	TruncateWithoutOpen bool
+	// KeepOffsetsAfterCut leaves the offsets of groups where they are when their topics go back.
+	KeepOffsetsAfterCut bool
+	// IgnoreFormerSource keeps a mirror from looking at its source after a failover.
+	IgnoreFormerSource bool
 	// PromoteUnsealed has a promotion go by the end offsets of a Chronik source that it has not sealed.
 	PromoteUnsealed bool
 	// VoteAfterSalvage has a salvaged replica support any candidate.

@@ -23,6 +23,10 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		return nil, err
 	}
 	switch {
+	case resource.topic != nil && resource.topic.Copy.InDrill() && wantedCopy(r.Changes) == nil &&
+		changesRetention(resource.current, next):
+		err = refuse(protocol.PolicyViolation, "Topic %s is in a drill, and has to keep its records until mirror "+
+			"discard.", resource.topic.Name)
 	case resource.topic != nil:
 		keepRestoreState(resource.current, next, r.Changes)
 		keepProtection(resource.current, next, r)

@@ -1,9 +1,11 @@
 package controller
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -96,6 +98,14 @@ func changeCopy(tail *image.Image, before *image.Copy, next map[string]string, w
 	}
 	next[image.CopyConfig] = state.String()
 	return nil
+}
+
+// changesRetention reports whether the next configs of a topic keep other records than its current ones.
+func changesRetention(current, next map[string]string) bool {
+	return slices.ContainsFunc([]string{
+		kafkaconfig.CleanupPolicy, kafkaconfig.RetentionMillis, kafkaconfig.RetentionBytes,
+		kafkaconfig.RemoteStorage,
+	}, func(name string) bool { return current[name] != next[name] })
 }
 
 // wantedCopy returns the value that changes set image.CopyConfig to, or nil.

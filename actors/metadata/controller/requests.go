@@ -150,6 +150,8 @@ type Reconfiguration struct {
 	GivenUp image.ReplicaID
 	// Salvaged and Skips are those of group.RecoveryPlan. They need image.SalvageFormat.
 	Salvaged, Skips bool
+	// Truncation has the seeds give up the end of their logs. Only its Since, End and Open count.
+	Truncation *image.Truncation
 }
 
 // CompleteReassignment reports that the Raft group of a partition has exactly the replicas in Target as its

@@ -144,7 +144,7 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 	}
 	current := int32(len(topic.Partitions))
 	switch {
-	case topic.Copy.Follows() && !r.Mirrored:
+	case (topic.Copy.Follows() || topic.Copy.InDrill()) && !r.Mirrored:
 		return nil, refuse(protocol.PolicyViolation, "Topic %s follows the mirror %s, and gets its partitions "+
 			"from the source.", topic.Name, topic.Copy.Mirror)
 	case topic.Copy.Is(image.Sealed):

@@ -18,6 +18,7 @@ import (
 //	a broker that was unreachable is running, or      its log may be more up to date than the seeds'
 //	has registered since
 //	a seed is no longer a replica                     it has lost its disk, or was removed
+//	it truncates a topic that is not frozen           clients may have written since
 func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
 	if topic == nil {
@@ -35,7 +36,8 @@ func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan,
 			broker := tail.Broker(id)
 			return p.available(id, broker) || broker != nil && broker.Epoch > r.Version
 		})
-		if !found || returned || slices.Contains(seen, one.Partition) {
+		if !found || returned || !mayTruncate(topic, partition, one.Truncation) ||
+			slices.Contains(seen, one.Partition) {
 			continue
 		}
 		one.Skips = one.Skips && !keepsOffsets(topic, one)
@@ -50,6 +52,11 @@ func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan,
 	return finish(tail, &metadatapb.Command{Kind: &metadatapb.Command_ReassignPartitions{
 		ReassignPartitions: command,
 	}}, nil, false)
+}
+
+// mayTruncate reports whether the topic has been frozen ever since a truncation was planned. t may be nil.
+func mayTruncate(topic *image.Topic, p image.Partition, t *image.Truncation) bool {
+	return t == nil || topic.Copy.IsFrozen() && topic.Copy.Since == t.Since && image.CanTruncate(p)
 }
 
 // keepsOffsets reports whether a topic needs its end after a loss. A copy gets its lost records again, a
@@ -84,12 +91,16 @@ func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *m
 		}
 		return changed
 	}
+	if s.Truncation != nil && !image.MaySeed(p, len(s.Seeds), true) {
+		return nil
+	}
 	for _, seed := range s.Seeds {
 		if !slices.Contains(p.Replicas, seed) || slices.Contains(s.Lost, seed) {
 			return nil
 		}
 		next.Heirs = append(next.Heirs, uint64(seed))
 	}
+	next.Truncation = image.TruncationTo(s.Truncation)
 	if next.Salvaged, next.Skips = s.Salvaged, s.Skips; s.Unclean {
 		changed.Reason = image.UncleanReason
 	}
@@ -106,13 +117,18 @@ func mayGiveUp(tail *image.Image, p image.Partition, replica image.ReplicaID) bo
 
 func givesUp(r *metadatapb.Reassignment) bool { return r.GetSuccession().GetGivenUp() != 0 }
 
-// requireSalvageFormat marks the first command that recovers a salvaged partition, or skips offsets.
+// requireSalvageFormat marks the first command that recovers a salvaged partition or skips offsets, or that
+// freezes a topic or begins its drill.
 func requireSalvageFormat(tail *image.Image, command *metadatapb.Command) {
-	needsFormat := func(r *metadatapb.Reassignment) bool {
-		return r.GetSuccession().GetSalvaged() || r.GetSuccession().GetSkips()
+	recovers := slices.ContainsFunc(command.GetReassignPartitions().GetPartitions(),
+		func(r *metadatapb.Reassignment) bool {
+			return r.GetSuccession().GetSalvaged() || r.GetSuccession().GetSkips()
+		})
+	var state *image.Copy
+	if value, isSet := command.GetAlterConfig().GetSet()[image.CopyConfig]; isSet {
+		state, _ = image.ParseCopy(value) // changeCopy has checked it.
 	}
-	if tail.Format() < image.SalvageFormat &&
-		slices.ContainsFunc(command.GetReassignPartitions().GetPartitions(), needsFormat) {
+	if tail.Format() < image.SalvageFormat && (recovers || state.IsFrozen() || state.InDrill()) {
 		command.Format = image.SalvageFormat
 	}
 }
@@ -130,6 +146,7 @@ func encodeForceReconfigure(r ForceReconfigure) *metadatapb.SucceedRequest {
 			Succession: &metadatapb.Succession{
 				Group: uint64(one.Group), Lost: numbersOf(one.Lost), Found: one.NewGroup, Heirs: numbersOf(one.Seeds),
 				GivenUp: uint64(one.GivenUp), Salvaged: one.Salvaged, Skips: one.Skips,
+				Truncation: image.TruncationTo(one.Truncation),
 			},
 		})
 	}
@@ -145,7 +162,7 @@ func decodeForceReconfigure(encoded *metadatapb.SucceedRequest) (any, error) {
 			Partition: one.GetPartition(), Group: wal.GroupID(s.GetGroup()), Unreachable: one.GetSilent(),
 			Lost: replicasOf(s.GetLost()), NewGroup: s.GetFound(), Seeds: replicasOf(s.GetHeirs()),
 			Unclean: one.GetUnclean(), GivenUp: image.ReplicaID(s.GetGivenUp()),
-			Salvaged: s.GetSalvaged(), Skips: s.GetSkips(),
+			Salvaged: s.GetSalvaged(), Skips: s.GetSkips(), Truncation: image.TruncationFrom(s.GetTruncation()),
 		})
 	}
 	return r, err

@@ -15,8 +15,9 @@ var formatCauses = map[int32]string{
 		"maintenance or automatic-moves",
 	image.PolicyFormat: "deletion protection, a restored topic, add-replicas, a disk that was given up, " +
 		"or listeners or other settings stricter than a node's file",
-	image.MirrorFormat:  "a mirror, a promotion or an import",
-	image.SalvageFormat: "a partition or the metadata that has continued after a loss",
+	image.MirrorFormat: "a mirror, a promotion or an import",
+	image.SalvageFormat: "a partition or the metadata that has continued after a loss, a drill, or a " +
+		"truncation at a fork",
 }
 
 // metadataRule is something in the metadata that rules out releases, but does not raise image.Image.Format.

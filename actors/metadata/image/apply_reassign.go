@@ -28,7 +28,7 @@ func (i *Image) reassignPartitions(c *metadatapb.ReassignPartitions) (Event, err
 		if err != nil {
 			return nil, err
 		}
-		if next.Group != p.Group {
+		if next.Group != p.Group && one.GetSuccession().GetTruncation() == nil {
 			recovered = append(recovered, Refounded{Topic: topic.Name, Partition: p.Index, Kept: BrokersOf(kept)})
 		}
 		next.Epoch, next.Pinned = i.epoch(), p.Pinned || one.GetPin()

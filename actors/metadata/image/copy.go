@@ -23,6 +23,7 @@ const (
 
 	Promoting CopyPhase = "promoting" // The topic still follows, until its source has ended.
 	Promoted  CopyPhase = "promoted"  // The topic is writable, and its mirror remembers it.
+	Drilling  CopyPhase = "drilling"  // The topic is writable, until a discard takes it back to its fork.
 
 	Restoring CopyPhase = "restoring" // The partition takes the records of a backup.
 	Adopting  CopyPhase = "adopting"  // The partition waits for its segments in the bucket.
@@ -39,7 +40,8 @@ const (
 //	           a standby cluster  sealed
 //	importing  import             (none)
 //	following  mirror promote     promoting
-//	           mirror failover    promoted
+//	           mirror failover    promoted, or drilling with --drill
+//	drilling   mirror discard     following
 //	promoting  the mirror         promoted, or following at the deadline
 //	promoted   mirror remove      (none); otherwise as (none)
 //	sealed     the standby        (none), if it gives the promotion up
@@ -80,21 +82,45 @@ type Copy struct {
 	ReadOnlyMillis int64 `json:"read_only_ms,omitempty"`
 	// Fences lets a topic that was failed over make its former source read-only, once that can be reached.
 	Fences bool `json:"fences,omitempty"`
+	// Redirects says that a sealed topic sends its clients to their bootstrap address, if all topics do. In a
+	// promotion it asks for that at the source.
+	Redirects bool `json:"redirects,omitempty"`
+
+	// Frozen keeps the logs as they are until they are truncated. A topic that follows is also Paused then.
+	Frozen bool `json:"frozen,omitempty"`
+	// Discards says that the topic follows again after a drill, or will once it is no longer frozen.
+	Discards bool `json:"discards,omitempty"`
+	// CutAt is the time, in Unix milliseconds, of the cut that a failover has gone back to, or is going to.
+	CutAt int64 `json:"cut_at,omitempty"`
+}
+
+// storedCopy is the value of CopyConfig. It gives a drill the phase Following, so that a source of an older
+// release sees a topic that follows it, and does not reverse.
+type storedCopy struct {
+	Copy
+	Drills bool `json:"drills,omitempty"`
 }
 
 // ParseCopy reads the value of CopyConfig. The error is a *protocol.Error with INVALID_CONFIG.
 func ParseCopy(value string) (*Copy, error) {
-	parsed := new(Copy)
+	parsed := new(storedCopy)
 	phases := []CopyPhase{Writable, Importing, Following, Promoting, Promoted, Sealed}
 	if json.Unmarshal([]byte(value), parsed) != nil || !slices.Contains(phases, parsed.Phase) {
 		return nil, protocol.Errorf(protocol.InvalidConfig, "Only imports and mirrors can set %s.", CopyConfig)
 	}
-	return parsed, nil
+	if parsed.Drills && parsed.Phase == Following {
+		parsed.Phase = Drilling
+	}
+	return &parsed.Copy, nil
 }
 
 // String returns the value of CopyConfig.
 func (c Copy) String() string {
-	text, _ := json.Marshal(c) // It has only plain values.
+	stored := storedCopy{c, c.Phase == Drilling}
+	if stored.Drills {
+		stored.Phase = Following
+	}
+	text, _ := json.Marshal(stored) // It has only plain values.
 	return string(text)
 }
 
@@ -103,6 +129,12 @@ func (c *Copy) Is(phases ...CopyPhase) bool { return c != nil && slices.Contains
 
 // Follows reports whether a mirror copies the topic. c may be nil.
 func (c *Copy) Follows() bool { return c.Is(Following, Promoting) }
+
+// IsFrozen reports whether c, which may be nil, is Frozen.
+func (c *Copy) IsFrozen() bool { return c != nil && c.Frozen }
+
+// InDrill reports whether the topic may have the records of a drill. c may be nil.
+func (c *Copy) InDrill() bool { return c.Is(Drilling) || c.IsFrozen() && c.Discards }
 
 // Value returns a copy of c that a request may change, or the zero value if c is nil.
 func (c *Copy) Value() Copy {
@@ -125,6 +157,20 @@ func HasSource(t *Topic) bool {
 	return t.Copy != nil && (t.Copy.Phase == Following || t.Copy.Phase == Promoting || t.Copy.Phase == Importing)
 }
 
+// IsHandedOver reports whether a standby has taken over all topics with records of applications, and has
+// asked for their clients.
+func IsHandedOver(i *Image) (redirects bool) {
+	for topic := range i.Topics() {
+		switch {
+		case topic.Copy.Is(Sealed) && topic.Copy.Redirects:
+			redirects = true
+		case !topic.Internal() && !topic.Copy.Follows() && topic.Name != SchemasTopic && topic.Name != ImportTopic:
+			return false
+		}
+	}
+	return redirects
+}
+
 // readCopy derives Copy and the base terms from the configs of a topic that is not shared yet.
 func (t *Topic) readCopy() (err error) {
 	value, set := t.Configs[CopyConfig]
@@ -134,10 +180,10 @@ func (t *Topic) readCopy() (err error) {
 	if t.Copy, err = ParseCopy(value); err != nil {
 		return conflict("topic %s with %s=%s", t.Name, CopyConfig, value)
 	}
-	if t.Copy.BaseTerm > t.Partitions[0].BaseTerm {
+	if slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.BaseTerm < t.Copy.BaseTerm }) {
 		t.Partitions = slices.Clone(t.Partitions)
 		for index := range t.Partitions {
-			t.Partitions[index].BaseTerm = t.Copy.BaseTerm
+			t.Partitions[index].BaseTerm = max(t.Partitions[index].BaseTerm, t.Copy.BaseTerm)
 		}
 	}
 	return nil

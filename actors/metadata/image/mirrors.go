@@ -17,7 +17,7 @@ const (
 	// MirrorBroker has each Mirror as JSON, under its name.
 	MirrorBroker = PolicyBroker - 2
 	// MirroredAccessBroker says which ACLs, users, roles and quotas the mirrors have copied, so that they remove
-	// no others. Package actors/ops/mirror/syncer defines the entries.
+	// no others. It also has their cuts. Packages mirror/syncer and request/cuts define the entries.
 	MirroredAccessBroker = PolicyBroker - 3
 )
 
@@ -42,6 +42,7 @@ type Mirror struct {
 	Rate          int64         `json:"rate,omitempty"`     // bytes per second for all nodes; 0: no limit
 	MaxLag        time.Duration `json:"max_lag_ns,omitempty"`
 	KeepRetention bool          `json:"keep_retention,omitempty"`
+	Cuts          bool          `json:"cuts,omitempty"` // The source is asked for consistent cuts.
 
 	// Reverses says that this cluster was the source of its source, whose ACLs and users therefore replace its
 	// own.

@@ -82,6 +82,8 @@ type Partition struct {
 	Skips bool
 	// BaseTerm is 0 unless the topic was created as a copy of another one: see terms.go.
 	BaseTerm uint64
+	// Truncation is the last one of the partition, or nil.
+	Truncation *Truncation
 }
 
 // Brokers returns the brokers that hold the partition, the preferred leader first.

@@ -22,7 +22,7 @@ func partitionTo(p Partition) *metadatapb.Partition {
 		Dismissed: idsTo(p.Dismissed),
 
 		Epoch: p.Epoch, Pinned: p.Pinned, Reason: uint32(p.Reason), DesiredReplicas: p.DesiredReplicas,
-		BaseTerm: p.BaseTerm, Skips: p.Skips,
+		BaseTerm: p.BaseTerm, Skips: p.Skips, Truncation: TruncationTo(p.Truncation),
 	}
 	if !slices.Equal(p.Founders, p.Replicas) {
 		stored.Founders = idsTo(p.Founders)
@@ -52,6 +52,7 @@ func partitionFrom(stored *metadatapb.Partition) (Partition, error) {
 
 		Epoch: stored.GetEpoch(), Pinned: stored.GetPinned(), Reason: Reason(stored.GetReason()),
 		DesiredReplicas: stored.GetDesiredReplicas(), BaseTerm: stored.GetBaseTerm(), Skips: stored.GetSkips(),
+		Truncation: TruncationFrom(stored.GetTruncation()),
 	}
 	if p.Founders == nil {
 		p.Founders = p.Replicas

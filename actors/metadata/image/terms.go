@@ -33,7 +33,7 @@ const (
 
 // FirstTerm returns the first term of the partition's group.
 func (p Partition) FirstTerm() uint64 {
-	return min(p.BaseTerm+1+uint64(len(p.Former))*termsPerGroup, maxFirstTerm)
+	return min(p.BaseTerm+1+uint64(len(p.Former)-p.truncations())*termsPerGroup, maxFirstTerm)
 }
 
 // GroupsAfter returns how many groups have replaced the one of a partition in which a term was.
@@ -59,14 +59,15 @@ func (i *Image) BaseTermAbove(epoch uint64) uint64 {
 // ClearsEpoch reports whether the epochs of the topic's copied records are safely above a leader epoch of its
 // original, or as high as they can be.
 func (t *Topic) ClearsEpoch(epoch uint64) bool {
-	return t.Partitions[0].BaseTerm >= min(epoch+termsPerGroup+CopyGap, maxBaseTerm)
+	least := min(epoch+termsPerGroup+CopyGap, maxBaseTerm)
+	return !slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.BaseTerm < least })
 }
 
 // WithoutFreshEpochs returns the names of the topics, sorted, whose leader epochs could not be raised above
 // those of the log that they continue.
 func WithoutFreshEpochs(i *Image) (names []string) {
 	for topic := range i.Topics() {
-		if topic.Partitions[0].BaseTerm >= maxBaseTerm {
+		if slices.ContainsFunc(topic.Partitions, func(p Partition) bool { return p.BaseTerm >= maxBaseTerm }) {
 			names = append(names, topic.Name)
 		}
 	}

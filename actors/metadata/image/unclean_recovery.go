@@ -20,12 +20,19 @@ import (
 // they may have been acknowledged to producers. All other replicas join as in any reassignment, and
 // replicate the log from the leader.
 
-// SalvageFormat is the first metadata format with Partition.Skips: see features.Format.
+// SalvageFormat is the first metadata format with Partition.Skips and Partition.Truncation: see
+// features.Format.
 const SalvageFormat = 12
 
 // maxSeeds bounds the seed replicas. With two, an election needs both votes. With more, a quorum could
 // elect a seed whose log is behind another seed's.
 const maxSeeds = 2
+
+// MaySeed reports whether so many replicas can begin the next group of a partition. After a truncation all
+// voters can, since each of their quorums has what the former group has committed.
+func MaySeed(p Partition, seeds int, truncates bool) bool {
+	return seeds <= maxSeeds || truncates && seeds == len(p.Replicas) && !p.Reassigning() && p.Witness == 0
+}
 
 // reconfigured returns p after a forced reconfiguration, which replaces its group, records lost replicas, or
 // gives the replica of a failed disk a new id.
@@ -37,7 +44,8 @@ func (i *Image) reconfigured(p Partition, c *metadatapb.Reassignment) (Partition
 		return p, conflict("partition %d has the group %d, not %d", p.Index, p.Group, s.GetGroup())
 	case len(subtract(lost, p.Removing)) > 0:
 		return p, conflict("of the replicas %x that are lost, some do not leave partition %d", lost, p.Index)
-	case len(subtract(seeds, subtract(p.Replicas, lost))) > 0 || twice(seeds) || len(seeds) > maxSeeds:
+	case len(subtract(seeds, subtract(p.Replicas, lost))) > 0 || twice(seeds),
+		!MaySeed(p, len(seeds), s.GetTruncation() != nil):
 		return p, conflict("replicas %x cannot go on with partition %d", seeds, p.Index)
 	}
 	if s.GetFound() {
@@ -45,7 +53,9 @@ func (i *Image) reconfigured(p Partition, c *metadatapb.Reassignment) (Partition
 			p.Former = slices.Concat(i.takeForgottenGroups(p.Group), p.Former)
 		}
 		next, err := i.withNewGroup(p, BrokersOf(seeds), c.GetBrokers())
-		next.Skips = s.GetSkips()
+		if next.Skips = s.GetSkips(); s.GetTruncation() != nil {
+			next.noteTruncation(p, s.GetTruncation())
+		}
 		return next, err
 	}
 	if len(seeds) > 0 || len(c.GetBrokers()) > 0 {
@@ -79,7 +89,7 @@ func (i *Image) withNewGroup(p Partition, begin, brokers []int32) (Partition, er
 	former := slices.Concat([]wal.GroupID{p.Group}, p.Former)
 	next := Partition{
 		Index: p.Index, Group: i.takeGroup(), Founders: initialVoters, Replicas: initialVoters, NextAddition: 1,
-		Former: former[:min(len(former), maxFormer)], BaseTerm: p.BaseTerm,
+		Former: former[:min(len(former), maxFormer)], BaseTerm: p.BaseTerm, Truncation: p.Truncation,
 	}
 	return i.reassigned(next, brokers, nil)
 }

@@ -2147,9 +2147,10 @@ type Succession struct {
 	// nothing.
 	Heirs []uint64 `protobuf:"varint,4,rep,packed,name=heirs,proto3" json:"heirs,omitempty"`
 	// A replica whose disk has failed; since format 10. If the group stays, the replica gets a new id.
-	GivenUp       uint64 `protobuf:"varint,5,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`
-	Salvaged      bool   `protobuf:"varint,6,opt,name=salvaged,proto3" json:"salvaged,omitempty"` // a salvage has caused the loss; this field and the next one since format 12
-	Skips         bool   `protobuf:"varint,7,opt,name=skips,proto3" json:"skips,omitempty"`       // the offsets of the new group skip ahead
+	GivenUp       uint64      `protobuf:"varint,5,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`
+	Salvaged      bool        `protobuf:"varint,6,opt,name=salvaged,proto3" json:"salvaged,omitempty"`    // a salvage has caused the loss; this field and the next one since format 12
+	Skips         bool        `protobuf:"varint,7,opt,name=skips,proto3" json:"skips,omitempty"`          // the offsets of the new group skip ahead
+	Truncation    *Truncation `protobuf:"bytes,8,opt,name=truncation,proto3" json:"truncation,omitempty"` // the heirs give up the end of their logs; since format 12
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2233,6 +2234,151 @@ func (x *Succession) GetSkips() bool {
 	return false
 }
 
+func (x *Succession) GetTruncation() *Truncation {
+	if x != nil {
+		return x.Truncation
+	}
+	return nil
+}
+
+// Truncation says where the log of a former group is to end. A command sets only the last three fields.
+type Truncation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         uint64                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`   // the first one of that group
+	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"` // of the truncations that the partition has had
+	Since         uint64                 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"` // of the frozen copy state of the topic
+	End           int64                  `protobuf:"varint,5,opt,name=end,proto3" json:"end,omitempty"`
+	Open          []*OpenTransaction     `protobuf:"bytes,6,rep,name=open,proto3" json:"open,omitempty"` // at `end`, the oldest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Truncation) Reset() {
+	*x = Truncation{}
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Truncation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Truncation) ProtoMessage() {}
+
+func (x *Truncation) ProtoReflect() protoreflect.Message {
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Truncation.ProtoReflect.Descriptor instead.
+func (*Truncation) Descriptor() ([]byte, []int) {
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *Truncation) GetGroup() uint64 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *Truncation) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Truncation) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Truncation) GetSince() uint64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *Truncation) GetEnd() int64 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
+func (x *Truncation) GetOpen() []*OpenTransaction {
+	if x != nil {
+		return x.Open
+	}
+	return nil
+}
+
+// OpenTransaction has records in a partition, and no marker.
+type OpenTransaction struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Producer      int64                  `protobuf:"varint,1,opt,name=producer,proto3" json:"producer,omitempty"`
+	First         int64                  `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenTransaction) Reset() {
+	*x = OpenTransaction{}
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenTransaction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenTransaction) ProtoMessage() {}
+
+func (x *OpenTransaction) ProtoReflect() protoreflect.Message {
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenTransaction.ProtoReflect.Descriptor instead.
+func (*OpenTransaction) Descriptor() ([]byte, []int) {
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *OpenTransaction) GetProducer() int64 {
+	if x != nil {
+		return x.Producer
+	}
+	return 0
+}
+
+func (x *OpenTransaction) GetFirst() int64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
 // CompleteReassignment says that the Raft group of a partition has the members that it should have.
 type CompleteReassignment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2246,7 +2392,7 @@ type CompleteReassignment struct {
 
 func (x *CompleteReassignment) Reset() {
 	*x = CompleteReassignment{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[27]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2404,7 @@ func (x *CompleteReassignment) String() string {
 func (*CompleteReassignment) ProtoMessage() {}
 
 func (x *CompleteReassignment) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[27]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2417,7 @@ func (x *CompleteReassignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteReassignment.ProtoReflect.Descriptor instead.
 func (*CompleteReassignment) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{27}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CompleteReassignment) GetId() []byte {
@@ -2313,7 +2459,7 @@ type SeatWitnesses struct {
 
 func (x *SeatWitnesses) Reset() {
 	*x = SeatWitnesses{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[28]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2325,7 +2471,7 @@ func (x *SeatWitnesses) String() string {
 func (*SeatWitnesses) ProtoMessage() {}
 
 func (x *SeatWitnesses) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[28]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2338,7 +2484,7 @@ func (x *SeatWitnesses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatWitnesses.ProtoReflect.Descriptor instead.
 func (*SeatWitnesses) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{28}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SeatWitnesses) GetId() []byte {
@@ -2368,7 +2514,7 @@ type Seat struct {
 
 func (x *Seat) Reset() {
 	*x = Seat{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[29]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2380,7 +2526,7 @@ func (x *Seat) String() string {
 func (*Seat) ProtoMessage() {}
 
 func (x *Seat) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[29]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2393,7 +2539,7 @@ func (x *Seat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seat.ProtoReflect.Descriptor instead.
 func (*Seat) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{29}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Seat) GetPartition() int32 {
@@ -2439,7 +2585,7 @@ type AlterPlacement struct {
 
 func (x *AlterPlacement) Reset() {
 	*x = AlterPlacement{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[30]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2451,7 +2597,7 @@ func (x *AlterPlacement) String() string {
 func (*AlterPlacement) ProtoMessage() {}
 
 func (x *AlterPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[30]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2464,7 +2610,7 @@ func (x *AlterPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterPlacement.ProtoReflect.Descriptor instead.
 func (*AlterPlacement) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{30}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AlterPlacement) GetNodes() []*NodeChange {
@@ -2513,7 +2659,7 @@ type NodeChange struct {
 
 func (x *NodeChange) Reset() {
 	*x = NodeChange{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[31]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2671,7 @@ func (x *NodeChange) String() string {
 func (*NodeChange) ProtoMessage() {}
 
 func (x *NodeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[31]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2684,7 @@ func (x *NodeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeChange.ProtoReflect.Descriptor instead.
 func (*NodeChange) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{31}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NodeChange) GetId() int32 {
@@ -2569,7 +2715,7 @@ type NodeState struct {
 
 func (x *NodeState) Reset() {
 	*x = NodeState{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[32]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2727,7 @@ func (x *NodeState) String() string {
 func (*NodeState) ProtoMessage() {}
 
 func (x *NodeState) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[32]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2740,7 @@ func (x *NodeState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeState.ProtoReflect.Descriptor instead.
 func (*NodeState) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{32}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeState) GetState() uint32 {
@@ -2642,7 +2788,7 @@ type ExpectBroker struct {
 
 func (x *ExpectBroker) Reset() {
 	*x = ExpectBroker{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[33]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2654,7 +2800,7 @@ func (x *ExpectBroker) String() string {
 func (*ExpectBroker) ProtoMessage() {}
 
 func (x *ExpectBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[33]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2667,7 +2813,7 @@ func (x *ExpectBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectBroker.ProtoReflect.Descriptor instead.
 func (*ExpectBroker) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{33}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExpectBroker) GetBroker() *Expected {
@@ -2689,7 +2835,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[34]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2701,7 +2847,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[34]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2714,7 +2860,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{34}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Expected) GetId() int32 {
@@ -2773,7 +2919,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[35]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2931,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[35]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2944,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{35}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Snapshot) GetClusterId() string {
@@ -3002,7 +3148,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[36]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3014,7 +3160,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[36]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3027,7 +3173,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{36}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Broker) GetId() int32 {
@@ -3111,7 +3257,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[37]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3123,7 +3269,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[37]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3136,7 +3282,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{37}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Retired) GetId() int32 {
@@ -3166,7 +3312,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[38]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3324,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[38]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3337,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{38}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Topic) GetName() string {
@@ -3242,13 +3388,14 @@ type Partition struct {
 	DesiredReplicas int32                  `protobuf:"varint,15,opt,name=desired_replicas,json=desiredReplicas,proto3" json:"desired_replicas,omitempty"` // since format 10
 	BaseTerm        uint64                 `protobuf:"varint,16,opt,name=base_term,json=baseTerm,proto3" json:"base_term,omitempty"`                      // since format 10
 	Skips           bool                   `protobuf:"varint,17,opt,name=skips,proto3" json:"skips,omitempty"`                                            // the group has begun by skipping offsets; since format 12
+	Truncation      *Truncation            `protobuf:"bytes,18,opt,name=truncation,proto3" json:"truncation,omitempty"`                                   // the last one; since format 12
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[39]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3260,7 +3407,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[39]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3273,7 +3420,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{39}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Partition) GetGroup() uint64 {
@@ -3395,6 +3542,13 @@ func (x *Partition) GetSkips() bool {
 	return false
 }
 
+func (x *Partition) GetTruncation() *Truncation {
+	if x != nil {
+		return x.Truncation
+	}
+	return nil
+}
+
 // Config is one dynamic config.
 type Config struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3406,7 +3560,7 @@ type Config struct {
 
 func (x *Config) Reset() {
 	*x = Config{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[40]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3572,7 @@ func (x *Config) String() string {
 func (*Config) ProtoMessage() {}
 
 func (x *Config) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[40]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3585,7 @@ func (x *Config) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Config.ProtoReflect.Descriptor instead.
 func (*Config) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{40}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Config) GetName() string {
@@ -3459,7 +3613,7 @@ type BrokerConfigs struct {
 
 func (x *BrokerConfigs) Reset() {
 	*x = BrokerConfigs{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[41]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3471,7 +3625,7 @@ func (x *BrokerConfigs) String() string {
 func (*BrokerConfigs) ProtoMessage() {}
 
 func (x *BrokerConfigs) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[41]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3484,7 +3638,7 @@ func (x *BrokerConfigs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerConfigs.ProtoReflect.Descriptor instead.
 func (*BrokerConfigs) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{41}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BrokerConfigs) GetBroker() int32 {
@@ -3512,7 +3666,7 @@ type GroupConfigs struct {
 
 func (x *GroupConfigs) Reset() {
 	*x = GroupConfigs{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[42]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3524,7 +3678,7 @@ func (x *GroupConfigs) String() string {
 func (*GroupConfigs) ProtoMessage() {}
 
 func (x *GroupConfigs) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[42]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3691,7 @@ func (x *GroupConfigs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupConfigs.ProtoReflect.Descriptor instead.
 func (*GroupConfigs) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{42}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GroupConfigs) GetGroup() string {
@@ -3565,7 +3719,7 @@ type ClientMetrics struct {
 
 func (x *ClientMetrics) Reset() {
 	*x = ClientMetrics{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[43]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3731,7 @@ func (x *ClientMetrics) String() string {
 func (*ClientMetrics) ProtoMessage() {}
 
 func (x *ClientMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[43]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3744,7 @@ func (x *ClientMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientMetrics.ProtoReflect.Descriptor instead.
 func (*ClientMetrics) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{43}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ClientMetrics) GetName() string {
@@ -3618,7 +3772,7 @@ type Feature struct {
 
 func (x *Feature) Reset() {
 	*x = Feature{}
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[44]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3630,7 +3784,7 @@ func (x *Feature) String() string {
 func (*Feature) ProtoMessage() {}
 
 func (x *Feature) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[44]
+	mi := &file_chronik_metadata_v1_metadata_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +3797,7 @@ func (x *Feature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Feature.ProtoReflect.Descriptor instead.
 func (*Feature) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{44}
+	return file_chronik_metadata_v1_metadata_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Feature) GetName() string {
@@ -3844,7 +3998,7 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"succession\x18\x03 \x01(\v2\x1f.chronik.metadata.v1.SuccessionR\n" +
 	"succession\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x10\n" +
-	"\x03pin\x18\x05 \x01(\bR\x03pin\"\xaf\x01\n" +
+	"\x03pin\x18\x05 \x01(\bR\x03pin\"\xf0\x01\n" +
 	"\n" +
 	"Succession\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x12\n" +
@@ -3853,7 +4007,21 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\x05heirs\x18\x04 \x03(\x04R\x05heirs\x12\x19\n" +
 	"\bgiven_up\x18\x05 \x01(\x04R\agivenUp\x12\x1a\n" +
 	"\bsalvaged\x18\x06 \x01(\bR\bsalvaged\x12\x14\n" +
-	"\x05skips\x18\a \x01(\bR\x05skips\"r\n" +
+	"\x05skips\x18\a \x01(\bR\x05skips\x12?\n" +
+	"\n" +
+	"truncation\x18\b \x01(\v2\x1f.chronik.metadata.v1.TruncationR\n" +
+	"truncation\"\xae\x01\n" +
+	"\n" +
+	"Truncation\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\x12\x14\n" +
+	"\x05since\x18\x04 \x01(\x04R\x05since\x12\x10\n" +
+	"\x03end\x18\x05 \x01(\x03R\x03end\x128\n" +
+	"\x04open\x18\x06 \x03(\v2$.chronik.metadata.v1.OpenTransactionR\x04open\"C\n" +
+	"\x0fOpenTransaction\x12\x1a\n" +
+	"\bproducer\x18\x01 \x01(\x03R\bproducer\x12\x14\n" +
+	"\x05first\x18\x02 \x01(\x03R\x05first\"r\n" +
 	"\x14CompleteReassignment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
@@ -3949,7 +4117,7 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x03(\v2\x1e.chronik.metadata.v1.PartitionR\n" +
 	"partitions\x125\n" +
-	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xd4\x03\n" +
+	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\x95\x04\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x1a\n" +
 	"\breplicas\x18\x02 \x03(\x04R\breplicas\x12\x1a\n" +
@@ -3968,7 +4136,10 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\x06reason\x18\x0e \x01(\rR\x06reason\x12)\n" +
 	"\x10desired_replicas\x18\x0f \x01(\x05R\x0fdesiredReplicas\x12\x1b\n" +
 	"\tbase_term\x18\x10 \x01(\x04R\bbaseTerm\x12\x14\n" +
-	"\x05skips\x18\x11 \x01(\bR\x05skips\"2\n" +
+	"\x05skips\x18\x11 \x01(\bR\x05skips\x12?\n" +
+	"\n" +
+	"truncation\x18\x12 \x01(\v2\x1f.chronik.metadata.v1.TruncationR\n" +
+	"truncation\"2\n" +
 	"\x06Config\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"^\n" +
@@ -4002,7 +4173,7 @@ func file_chronik_metadata_v1_metadata_proto_rawDescGZIP() []byte {
 }
 
 var file_chronik_metadata_v1_metadata_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_chronik_metadata_v1_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_chronik_metadata_v1_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_chronik_metadata_v1_metadata_proto_goTypes = []any{
 	(Resource)(0),                // 0: chronik.metadata.v1.Resource
 	(*Command)(nil),              // 1: chronik.metadata.v1.Command
@@ -4032,28 +4203,30 @@ var file_chronik_metadata_v1_metadata_proto_goTypes = []any{
 	(*ReassignPartitions)(nil),   // 25: chronik.metadata.v1.ReassignPartitions
 	(*Reassignment)(nil),         // 26: chronik.metadata.v1.Reassignment
 	(*Succession)(nil),           // 27: chronik.metadata.v1.Succession
-	(*CompleteReassignment)(nil), // 28: chronik.metadata.v1.CompleteReassignment
-	(*SeatWitnesses)(nil),        // 29: chronik.metadata.v1.SeatWitnesses
-	(*Seat)(nil),                 // 30: chronik.metadata.v1.Seat
-	(*AlterPlacement)(nil),       // 31: chronik.metadata.v1.AlterPlacement
-	(*NodeChange)(nil),           // 32: chronik.metadata.v1.NodeChange
-	(*NodeState)(nil),            // 33: chronik.metadata.v1.NodeState
-	(*ExpectBroker)(nil),         // 34: chronik.metadata.v1.ExpectBroker
-	(*Expected)(nil),             // 35: chronik.metadata.v1.Expected
-	(*Snapshot)(nil),             // 36: chronik.metadata.v1.Snapshot
-	(*Broker)(nil),               // 37: chronik.metadata.v1.Broker
-	(*Retired)(nil),              // 38: chronik.metadata.v1.Retired
-	(*Topic)(nil),                // 39: chronik.metadata.v1.Topic
-	(*Partition)(nil),            // 40: chronik.metadata.v1.Partition
-	(*Config)(nil),               // 41: chronik.metadata.v1.Config
-	(*BrokerConfigs)(nil),        // 42: chronik.metadata.v1.BrokerConfigs
-	(*GroupConfigs)(nil),         // 43: chronik.metadata.v1.GroupConfigs
-	(*ClientMetrics)(nil),        // 44: chronik.metadata.v1.ClientMetrics
-	(*Feature)(nil),              // 45: chronik.metadata.v1.Feature
-	nil,                          // 46: chronik.metadata.v1.FormCluster.FeaturesEntry
-	nil,                          // 47: chronik.metadata.v1.CreateTopic.ConfigsEntry
-	nil,                          // 48: chronik.metadata.v1.AlterConfig.SetEntry
-	nil,                          // 49: chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
+	(*Truncation)(nil),           // 28: chronik.metadata.v1.Truncation
+	(*OpenTransaction)(nil),      // 29: chronik.metadata.v1.OpenTransaction
+	(*CompleteReassignment)(nil), // 30: chronik.metadata.v1.CompleteReassignment
+	(*SeatWitnesses)(nil),        // 31: chronik.metadata.v1.SeatWitnesses
+	(*Seat)(nil),                 // 32: chronik.metadata.v1.Seat
+	(*AlterPlacement)(nil),       // 33: chronik.metadata.v1.AlterPlacement
+	(*NodeChange)(nil),           // 34: chronik.metadata.v1.NodeChange
+	(*NodeState)(nil),            // 35: chronik.metadata.v1.NodeState
+	(*ExpectBroker)(nil),         // 36: chronik.metadata.v1.ExpectBroker
+	(*Expected)(nil),             // 37: chronik.metadata.v1.Expected
+	(*Snapshot)(nil),             // 38: chronik.metadata.v1.Snapshot
+	(*Broker)(nil),               // 39: chronik.metadata.v1.Broker
+	(*Retired)(nil),              // 40: chronik.metadata.v1.Retired
+	(*Topic)(nil),                // 41: chronik.metadata.v1.Topic
+	(*Partition)(nil),            // 42: chronik.metadata.v1.Partition
+	(*Config)(nil),               // 43: chronik.metadata.v1.Config
+	(*BrokerConfigs)(nil),        // 44: chronik.metadata.v1.BrokerConfigs
+	(*GroupConfigs)(nil),         // 45: chronik.metadata.v1.GroupConfigs
+	(*ClientMetrics)(nil),        // 46: chronik.metadata.v1.ClientMetrics
+	(*Feature)(nil),              // 47: chronik.metadata.v1.Feature
+	nil,                          // 48: chronik.metadata.v1.FormCluster.FeaturesEntry
+	nil,                          // 49: chronik.metadata.v1.CreateTopic.ConfigsEntry
+	nil,                          // 50: chronik.metadata.v1.AlterConfig.SetEntry
+	nil,                          // 51: chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
 }
 var file_chronik_metadata_v1_metadata_proto_depIdxs = []int32{
 	2,  // 0: chronik.metadata.v1.Command.form_cluster:type_name -> chronik.metadata.v1.FormCluster
@@ -4065,27 +4238,27 @@ var file_chronik_metadata_v1_metadata_proto_depIdxs = []int32{
 	11, // 6: chronik.metadata.v1.Command.alter_config:type_name -> chronik.metadata.v1.AlterConfig
 	12, // 7: chronik.metadata.v1.Command.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
 	25, // 8: chronik.metadata.v1.Command.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
-	28, // 9: chronik.metadata.v1.Command.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
-	34, // 10: chronik.metadata.v1.Command.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
+	30, // 9: chronik.metadata.v1.Command.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
+	36, // 10: chronik.metadata.v1.Command.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
 	13, // 11: chronik.metadata.v1.Command.update_features:type_name -> chronik.metadata.v1.UpdateFeatures
 	14, // 12: chronik.metadata.v1.Command.alter_acls:type_name -> chronik.metadata.v1.AlterAcls
-	29, // 13: chronik.metadata.v1.Command.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnesses
+	31, // 13: chronik.metadata.v1.Command.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnesses
 	18, // 14: chronik.metadata.v1.Command.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
 	20, // 15: chronik.metadata.v1.Command.alter_quota:type_name -> chronik.metadata.v1.Quota
 	23, // 16: chronik.metadata.v1.Command.alter_tokens:type_name -> chronik.metadata.v1.AlterTokens
 	16, // 17: chronik.metadata.v1.Command.alter_members:type_name -> chronik.metadata.v1.AlterMembers
-	31, // 18: chronik.metadata.v1.Command.alter_placement:type_name -> chronik.metadata.v1.AlterPlacement
-	46, // 19: chronik.metadata.v1.FormCluster.features:type_name -> chronik.metadata.v1.FormCluster.FeaturesEntry
+	33, // 18: chronik.metadata.v1.Command.alter_placement:type_name -> chronik.metadata.v1.AlterPlacement
+	48, // 19: chronik.metadata.v1.FormCluster.features:type_name -> chronik.metadata.v1.FormCluster.FeaturesEntry
 	19, // 20: chronik.metadata.v1.FormCluster.credentials:type_name -> chronik.metadata.v1.Credential
 	15, // 21: chronik.metadata.v1.FormCluster.acls:type_name -> chronik.metadata.v1.Acl
 	6,  // 22: chronik.metadata.v1.RegisterBroker.endpoints:type_name -> chronik.metadata.v1.Endpoint
 	4,  // 23: chronik.metadata.v1.RegisterBroker.features:type_name -> chronik.metadata.v1.FeatureRange
 	8,  // 24: chronik.metadata.v1.CreateTopic.partitions:type_name -> chronik.metadata.v1.Assignment
-	47, // 25: chronik.metadata.v1.CreateTopic.configs:type_name -> chronik.metadata.v1.CreateTopic.ConfigsEntry
+	49, // 25: chronik.metadata.v1.CreateTopic.configs:type_name -> chronik.metadata.v1.CreateTopic.ConfigsEntry
 	8,  // 26: chronik.metadata.v1.CreatePartitions.partitions:type_name -> chronik.metadata.v1.Assignment
 	0,  // 27: chronik.metadata.v1.AlterConfig.resource:type_name -> chronik.metadata.v1.Resource
-	48, // 28: chronik.metadata.v1.AlterConfig.set:type_name -> chronik.metadata.v1.AlterConfig.SetEntry
-	45, // 29: chronik.metadata.v1.UpdateFeatures.features:type_name -> chronik.metadata.v1.Feature
+	50, // 28: chronik.metadata.v1.AlterConfig.set:type_name -> chronik.metadata.v1.AlterConfig.SetEntry
+	47, // 29: chronik.metadata.v1.UpdateFeatures.features:type_name -> chronik.metadata.v1.Feature
 	15, // 30: chronik.metadata.v1.AlterAcls.add:type_name -> chronik.metadata.v1.Acl
 	15, // 31: chronik.metadata.v1.AlterAcls.remove:type_name -> chronik.metadata.v1.Acl
 	17, // 32: chronik.metadata.v1.AlterMembers.add:type_name -> chronik.metadata.v1.Member
@@ -4098,38 +4271,41 @@ var file_chronik_metadata_v1_metadata_proto_depIdxs = []int32{
 	19, // 39: chronik.metadata.v1.Token.credentials:type_name -> chronik.metadata.v1.Credential
 	26, // 40: chronik.metadata.v1.ReassignPartitions.partitions:type_name -> chronik.metadata.v1.Reassignment
 	27, // 41: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
-	30, // 42: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
-	32, // 43: chronik.metadata.v1.AlterPlacement.nodes:type_name -> chronik.metadata.v1.NodeChange
-	49, // 44: chronik.metadata.v1.AlterPlacement.desired_replicas:type_name -> chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
-	33, // 45: chronik.metadata.v1.NodeChange.state:type_name -> chronik.metadata.v1.NodeState
-	35, // 46: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
-	37, // 47: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
-	39, // 48: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
-	41, // 49: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
-	42, // 50: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
-	45, // 51: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
-	35, // 52: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
-	38, // 53: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
-	43, // 54: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
-	15, // 55: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
-	19, // 56: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
-	20, // 57: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
-	24, // 58: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
-	44, // 59: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
-	17, // 60: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
-	6,  // 61: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
-	4,  // 62: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
-	33, // 63: chronik.metadata.v1.Broker.state:type_name -> chronik.metadata.v1.NodeState
-	40, // 64: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
-	41, // 65: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
-	41, // 66: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
-	41, // 67: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
-	41, // 68: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
-	69, // [69:69] is the sub-list for method output_type
-	69, // [69:69] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	28, // 42: chronik.metadata.v1.Succession.truncation:type_name -> chronik.metadata.v1.Truncation
+	29, // 43: chronik.metadata.v1.Truncation.open:type_name -> chronik.metadata.v1.OpenTransaction
+	32, // 44: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
+	34, // 45: chronik.metadata.v1.AlterPlacement.nodes:type_name -> chronik.metadata.v1.NodeChange
+	51, // 46: chronik.metadata.v1.AlterPlacement.desired_replicas:type_name -> chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
+	35, // 47: chronik.metadata.v1.NodeChange.state:type_name -> chronik.metadata.v1.NodeState
+	37, // 48: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
+	39, // 49: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
+	41, // 50: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
+	43, // 51: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
+	44, // 52: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
+	47, // 53: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
+	37, // 54: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
+	40, // 55: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
+	45, // 56: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
+	15, // 57: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
+	19, // 58: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
+	20, // 59: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
+	24, // 60: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
+	46, // 61: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
+	17, // 62: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
+	6,  // 63: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
+	4,  // 64: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
+	35, // 65: chronik.metadata.v1.Broker.state:type_name -> chronik.metadata.v1.NodeState
+	42, // 66: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
+	43, // 67: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
+	28, // 68: chronik.metadata.v1.Partition.truncation:type_name -> chronik.metadata.v1.Truncation
+	43, // 69: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
+	43, // 70: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
+	43, // 71: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
+	72, // [72:72] is the sub-list for method output_type
+	72, // [72:72] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_chronik_metadata_v1_metadata_proto_init() }
@@ -4160,15 +4336,15 @@ func file_chronik_metadata_v1_metadata_proto_init() {
 	}
 	file_chronik_metadata_v1_metadata_proto_msgTypes[7].OneofWrappers = []any{}
 	file_chronik_metadata_v1_metadata_proto_msgTypes[20].OneofWrappers = []any{}
-	file_chronik_metadata_v1_metadata_proto_msgTypes[29].OneofWrappers = []any{}
-	file_chronik_metadata_v1_metadata_proto_msgTypes[30].OneofWrappers = []any{}
+	file_chronik_metadata_v1_metadata_proto_msgTypes[31].OneofWrappers = []any{}
+	file_chronik_metadata_v1_metadata_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_chronik_metadata_v1_metadata_proto_rawDesc), len(file_chronik_metadata_v1_metadata_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   49,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -91,6 +91,17 @@ func (t *Table) Apply(c *Command) {
 	}
 }
 
+// Truncate forgets what the groups know of the offsets from end on.
+func (t *Table) Truncate(end protocol.Offset) {
+	for _, g := range t.groups {
+		g.Start = min(g.Start, end)
+		g.Batches = slices.DeleteFunc(slices.Clone(g.Batches), func(b Batch) bool { return b.First >= end })
+		if n := len(g.Batches) - 1; n >= 0 {
+			g.Batches[n].Last = min(g.Batches[n].Last, end-1)
+		}
+	}
+}
+
 // write applies a Write command.
 func (g *group) write(c *Command) {
 	if g.seen {

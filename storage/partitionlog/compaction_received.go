@@ -1,0 +1,66 @@
+package partitionlog
+
+import (
+	"encoding/binary"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// A snapshot transfer does not say how far its sender has compacted. So any record that a compacted log has
+// received may have replaced an earlier one, and the log cannot be truncated below the end of the transfer.
+// That offset is the content of chronik-purged, of which older releases know only whether it exists:
+//
+//	version         uint8    1
+//	received up to  varint
+//	CRC-32C         uint32   of everything before
+//
+// An empty file stands for 0.
+const (
+	receivedVersion  = 1
+	maxReceivedBytes = 64
+)
+
+// noteReceived durably records the end of a snapshot transfer, before the log takes any of its records.
+func (l *Log) noteReceived(h *header) error {
+	f := l.files
+	if !l.config.Compact || h.end <= max(l.end, protocol.Offset(f.received.Load())) {
+		return nil
+	}
+	err := f.rewriteProgress() // Without that file, chronik-purged would say that everything may be purged.
+	if err == nil {
+		err = f.writeReceived(h.end)
+	}
+	if err != nil {
+		return f.fail(err)
+	}
+	return nil
+}
+
+func (f *files) writeReceived(end protocol.Offset) error {
+	f.noting.Lock()
+	defer f.noting.Unlock()
+	f.received.Store(int64(end))
+	err := f.replaceDurably(namePurged, withChecksum(binary.AppendUvarint([]byte{receivedVersion}, uint64(end))))
+	f.marked = f.marked || err == nil
+	return err
+}
+
+// readReceived takes the whole log for received if the file is damaged.
+func (o *opening) readReceived() error {
+	f := o.log.files
+	if !o.named[namePurged] {
+		return nil
+	}
+	data, err := vfs.ReadFile(f.fs, f.path(namePurged), maxReceivedBytes)
+	if err != nil && !isLost(err) || err == nil && len(data) == 0 {
+		return err
+	}
+	d := checked(data, receivedVersion)
+	end := d.offset()
+	if !d.Done() {
+		end = o.state.end
+	}
+	f.received.Store(int64(end))
+	return nil
+}
