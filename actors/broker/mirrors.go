@@ -17,7 +17,7 @@ func (r *resources) mirrorsSpec() kit.Spec {
 	}
 	return mirror.Spec(mirror.Options{
 		Board: r.report.Mirrors, Connector: connector, Links: r.links(), Log: r.options.Log,
-		MemoryBytes: int64(settings.Limits.RequestMemory) / 2,
+		MemoryBytes: int64(settings.Limits.RequestMemory) / 2, TakesCuts: !simulated,
 	})
 }
 

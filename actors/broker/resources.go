@@ -298,6 +298,8 @@ func (r *resources) env() *request.Env {
 		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}
 	request.RecordActivity(env)
+	request.FollowHandover(env)
+	request.SetMirrors(env, r.child(nameMirrors))
 	request.SetMoves(env, r.report.Moves)
 	env.Audit = audit.NewRecorder(r.child(nameAudit))
 	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{

@@ -11,7 +11,8 @@
 // concerns. Nothing is checked unless ACLs are enforced.
 //
 // lost_messages.go has the checks that find a lost request, reply or timer. redirect.go says which requests a
-// stalled node leaves to others. leader_hints.go decides which leaders a response names.
+// stalled node leaves to others. leader_hints.go decides which leaders a response names. handover.go
+// says which clients go to a standby that has taken over.
 //
 // The package has no global state: Env is built once and never changes. It is imported by the packages above
 // and by those that pass requests to them, such as actors/frontend/conn, actors/local and actors/broker.

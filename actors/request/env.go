@@ -72,6 +72,8 @@ type Env struct {
 	// Embedding programs can reach an Env, so a field or a method for activity would become supported API.
 	activity *activity.Table
 	moves    *mover.Table
+	mirrors  kit.Address
+	handover *handover
 }
 
 // RecordActivity makes the handlers that use env record what consumers do. Call it before env is shared.
@@ -86,6 +88,12 @@ func SetMoves(env *Env, moves *mover.Table) { env.moves = moves }
 
 // Moves returns the table of SetMoves, or nil if the node has only Env.Disk.
 func Moves(env *Env) *mover.Table { return env.moves }
+
+// SetMirrors tells the handlers that use env the address of the actor mirrors. Call it before env is shared.
+func SetMirrors(env *Env, mirrors kit.Address) { env.mirrors = mirrors }
+
+// Mirrors returns the address of SetMirrors.
+func Mirrors(env *Env) kit.Address { return env.mirrors }
 
 // Disk reports the free space of the node.
 type Disk interface {

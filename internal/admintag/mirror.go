@@ -15,6 +15,8 @@ const (
 	CopyTag JSONTag = tag + 5
 	// LoginsTag makes DescribeUserSCRAMCredentials return image.ExportedLogins.
 	LoginsTag JSONTag = tag + 6
+	// CutTag turns DescribeCluster into a cuts.Request, which is answered with a cuts.Response.
+	CutTag JSONTag = tag + 8
 )
 
 // Set adds the tag to a message. The value has only plain fields.

@@ -84,27 +84,28 @@ type Actor struct {
 	credits chan struct{} // one for each request in flight
 	share   *kit.Budget   // this connection's limit within the broker's budget
 
-	phase        phase
-	slots        slots
-	produces     []queuedProduce // produce requests whose appends are not proposed yet, see produce.go
-	parked       []received      // requests that were read but may not begin yet, oldest first
-	ready        []reply         // replies in request order that the writer does not have yet
-	queued       int64           // memory of all replies that have not been sent
-	writing      bool            // a flush is under way
-	reading      bool            // the reader goroutine is running
-	replied      bool            // at least one reply was written
-	fetching     int             // fetches whose replies have not been sent
-	begun        [kinds]int      // requests in progress, by kind; see pipelining.go
-	fetcher      kit.Address     // child that answers fetches, zero until the first
-	shareFetcher kit.Address     // child that answers share requests, zero until the first
-	spawned      uint64          // children so far, for their names
-	timer        kit.Timer       // deadline of draining and lingering
-	refusal      kit.Timer       // delays a failed authentication; see respondSASL
-	expiry       kit.Timer       // of the client's token
-	closeReason  string          // the reason to count after a graceful close
-	askingSince  time.Time       // see redirects
-	injection    injection
-	awaited      awaitedOffsets
+	phase         phase
+	slots         slots
+	produces      []queuedProduce // produce requests whose appends are not proposed yet, see produce.go
+	parked        []received      // requests that were read but may not begin yet, oldest first
+	ready         []reply         // replies in request order that the writer does not have yet
+	queued        int64           // memory of all replies that have not been sent
+	writing       bool            // a flush is under way
+	reading       bool            // the reader goroutine is running
+	replied       bool            // at least one reply was written
+	fetching      int             // fetches whose replies have not been sent
+	begun         [kinds]int      // requests in progress, by kind; see pipelining.go
+	fetcher       kit.Address     // child that answers fetches, zero until the first
+	shareFetcher  kit.Address     // child that answers share requests, zero until the first
+	spawned       uint64          // children so far, for their names
+	timer         kit.Timer       // deadline of draining and lingering
+	refusal       kit.Timer       // delays a failed authentication; see respondSASL
+	expiry        kit.Timer       // of the client's token
+	closeReason   string          // the reason to count after a graceful close
+	askingSince   time.Time       // see redirects
+	wasServedOnce bool            // see sendAway
+	injection     injection
+	awaited       awaitedOffsets
 
 	// The following fields serve connection_order.go.
 	order        coordinatorkit.Connection

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
@@ -34,6 +35,44 @@ func (a *Actor) redirects(response kmsg.Response, now time.Time) bool {
 		return now.Sub(a.askingSince) >= redirectAfter
 	}
 	return false
+}
+
+// rebootstrapVersion is the first version of Metadata that has REBOOTSTRAP_REQUIRED.
+const rebootstrapVersion = 13
+
+// sendAway ends the connection of a client that is to bootstrap again; see request.SendsAway. The requests
+// that have begun are answered, so that a producer does not repeat at the standby what was taken here.
+//
+// By default franz-go fails its records on REBOOTSTRAP_REQUIRED, and when a connection ends before its first
+// response. So it gets metadata without brokers, which leaves it with its seeds. For one other request of
+// each connection sendAway returns false, and that is served as usual.
+func (a *Actor) sendAway(c *kit.Context, m received, p pending) bool {
+	asked, isMetadata := p.request.Body.(*kmsg.MetadataRequest)
+	switch isFranzGo := a.client.Software == franzGo; {
+	case isFranzGo && isMetadata:
+		a.answer(a.open(p, false), withoutBrokers(asked))
+	case isFranzGo && !a.wasServedOnce:
+		a.wasServedOnce = true
+		return false
+	case isMetadata && p.request.Version >= rebootstrapVersion:
+		response := kmsg.NewPtrMetadataResponse()
+		response.ErrorCode = int16(protocol.RebootstrapRequired)
+		a.answer(a.open(p, false), response)
+	default:
+		a.drop(m)
+	}
+	a.drain(c, lingerTime)
+	return true
+}
+
+func withoutBrokers(asked *kmsg.MetadataRequest) *kmsg.MetadataResponse {
+	response := kmsg.NewPtrMetadataResponse()
+	for _, topic := range asked.Topics {
+		response.Topics = append(response.Topics, kmsg.MetadataResponseTopic{
+			Topic: topic.Topic, TopicID: topic.TopicID, ErrorCode: int16(protocol.LeaderNotAvailable),
+		})
+	}
+	return response
 }
 
 // isLastNode reports whether the other nodes seem to be dead. kcat exits if it then loses its connection.

@@ -68,6 +68,9 @@ func (a *Actor) begin(c *kit.Context, m received) {
 		a.client.ID = r.ClientID
 		a.publishClient()
 	}
+	if request.SendsAway(a.shared.Env, &a.client, kmsg.Key(r.Key)) && a.sendAway(c, m, p) {
+		return
+	}
 	switch kmsg.Key(r.Key) {
 	case kmsg.Produce:
 		a.produce(c, p)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -12,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/assigner"
 	"github.com/chronik-go/chronik/actors/ops/mirror/operation"
@@ -19,6 +21,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request/cuts"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -41,7 +44,9 @@ type Options struct {
 	Connector   site.Connector
 	Links       link.Links // nil: there are no other nodes
 	MemoryBytes int64      // for the responses of all sources
-	Log         zerolog.Logger
+	// TakesCuts lets the node take cuts for a standby. A simulation cannot, since they run on goroutines.
+	TakesCuts bool
+	Log       zerolog.Logger
 }
 
 // Request has a request of package api carried out. It is answered with Responded.
@@ -81,6 +86,11 @@ type Actor struct {
 	spawned    int
 	reader     reader
 	driver     driver
+	cuts       map[string]storedCut // by mirror; nil before the first scan
+
+	chunks   *chunks.Leader
+	tasks    kit.BackgroundTasks
+	cutTasks atomic.Int32
 }
 
 // running is the child for a mirror.
@@ -102,7 +112,10 @@ type reader struct {
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &Actor{options: options, local: site.Local{Env: options.Board.Env}, mirrors: map[string]*running{}}
+			return &Actor{
+				options: options, local: site.Local{Env: options.Board.Env}, mirrors: map[string]*running{},
+				chunks: chunks.NewLeader(options.Board.Env, nil),
+			}
 		},
 		Log:  &options.Log,
 		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
@@ -125,12 +138,17 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onProposed(c, m)
 	case Request:
 		a.begin(c, m.Body, func(response any, err error) { m.ReplyTo.Tell(Responded{response, err}) })
+	case cuts.Take:
+		a.onTake(c, m)
+	case cutTaskEnded:
+		m.Refuse(nil)
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case kit.Stopped:
 		a.reader.close()
+		a.tasks.End()
 	}
 }
 
@@ -159,7 +177,9 @@ func (a *Actor) scan(c *kit.Context) {
 	if unfinished := a.drive(c, current); unfinished {
 		a.schedule(c, retryTime)
 	}
-	a.runMirrors(c, image.Mirrors(current))
+	mirrors := image.Mirrors(current)
+	a.hold(c, current, mirrors)
+	a.runMirrors(c, mirrors)
 }
 
 // sourceOf returns what must stay the same for the connections of a mirror.
@@ -228,6 +248,10 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 			}
 			operation.Method.Answer(m, answer, err)
 		})
+	case call.Cut != nil:
+		a.serveCutStep(c, m, *call.Cut)
+	case call.Offers != nil:
+		operation.Method.Answer(m, operation.Answer{Offers: call.Offers.Of(a.local.Replicas)}, nil)
 	case call.Report != nil:
 		operation.Method.Answer(m, operation.Answer{Reports: a.options.Board.Reports(*call.Report)}, nil)
 	default:

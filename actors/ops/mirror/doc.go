@@ -4,14 +4,16 @@
 //	actor     mirrors
 //	parent    broker
 //	children  mirror-<name>, one for each mirror; operation-<n>, one for each request
-//	owns      the proposals that bring the partitions led here to the copy state of their topics
+//	owns      the proposals that bring the partitions led here to the copy state of their topics; the holds
+//	          of the replicas; the goroutines that take cuts for a standby
 //	on panic  stopped with its children; the broker builds a new one, which reads the image again
 //	loses     open requests, whose callers get an error and repeat them
 //	mailbox   one by one
-//	blocks    never
-//	receives  Request, metadata.ImageChanged, partition.CopyLed, group.Proposed, link.Incoming, tick, scan
+//	blocks    for an offer, while compaction records its progress; when it stops, until its goroutines end
+//	receives  Request, metadata.ImageChanged, partition.CopyLed, group.Proposed, link.Incoming, tick, scan,
+//	          cuts.Take, cutTaskEnded
 //	sends     Responded; metadata.Subscribe; group.Propose with partition.ApproachCopy, group.RaiseTerm;
-//	          assigner.Changed; link.Answer
+//	          assigner.Changed; link.Answer; cuts.Response
 //
 // # State
 //

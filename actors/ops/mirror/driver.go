@@ -47,7 +47,8 @@ func (a *Actor) approach(c *kit.Context, current *image.Image, topic *image.Topi
 		target = &image.Copy{Since: current.Version()}
 	}
 	assigned, exists := topic.Partition(replica.Partition)
-	if !exists || !leadership.Ready || state.Reached(target) {
+	// The group that a truncation has replaced must stay frozen.
+	if !exists || assigned.Group != replica.Group || !leadership.Ready || state.Reached(target) {
 		return false
 	}
 	if a.driver.busy[replica] {

@@ -88,7 +88,7 @@ var handlers = []handler{
 	{key: kmsg.AlterUserSCRAMCredentials, waiting: security.AlterUserSCRAMCredentials},
 	{key: kmsg.DescribeQuorum, cluster: acl.Describe, waiting: cluster.DescribeQuorum},
 	{key: kmsg.UpdateFeatures, cluster: acl.Alter, waiting: cluster.UpdateFeatures},
-	{key: kmsg.DescribeCluster, immediate: cluster.DescribeCluster},
+	{key: kmsg.DescribeCluster, immediate: cluster.DescribeCluster, waiting: cluster.TakeCut},
 	{key: kmsg.DescribeProducers, waiting: txn.DescribeProducers},
 	{key: kmsg.UnregisterBroker, cluster: acl.Alter, waiting: cluster.UnregisterBroker},
 	{key: kmsg.DescribeTransactions, waiting: txn.DescribeTransactions},

@@ -31,6 +31,7 @@ type Settings struct {
 	Rate          string        `name:"rate" default:"unlimited" placeholder:"SIZE" help:"Bytes per second for all nodes together (default unlimited)."`
 	MaxLag        time.Duration `name:"max-lag" placeholder:"TIME" help:"Report a problem when the mirror is further behind (default 30s)."`
 	KeepRetention bool          `name:"keep-retention" help:"Keep records that the source deletes; retention.ms and retention.bytes are then set here."`
+	Cuts          bool          `name:"cuts" help:"Ask a Chronik source every 5 s for a cut that failover --consistent can go back to."`
 	DryRun        bool          `name:"dry-run" help:"Only test the source and show the plan."`
 	Yes           bool          `name:"yes" short:"y" help:"Do not ask."`
 }
@@ -49,7 +50,7 @@ func (r *Reverse) Help() string {
 	return `
 Run it against the former source, with the cluster that has taken over as --from. After a promotion, each topic goes
 on where it ended. After a failover, a topic with records that the other cluster lacks has those saved to a topic of
-their own, and is deleted and copied again.`
+their own, and is truncated where the two have forked.`
 }
 
 // Run stores the mirror.
@@ -62,7 +63,7 @@ type adding struct {
 	request api.Add
 	plan    api.Plan
 	logs    *logs
-	saves   []*save
+	strays  []*strays
 	// replaced has the ids of topics that end where the source's have forked, but with other records.
 	replaced map[string]bool
 }
@@ -75,12 +76,12 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 	w := &adding{Session: s, replaced: map[string]bool{}, request: api.Add{Mirror: image.Mirror{
 		Name: c.Name, Seeds: strings.Fields(strings.Join(c.From, " ")), Credentials: c.Credentials,
 		Topics: c.Topics, Except: c.Except, Without: c.Without, Replicas: c.Replicas, Rate: rate,
-		MaxLag: c.MaxLag, KeepRetention: c.KeepRetention, Reverses: reverses,
+		MaxLag: c.MaxLag, KeepRetention: c.KeepRetention, Cuts: c.Cuts, Reverses: reverses,
 	}}}
 	if w.node, err = s.Node(); err != nil {
 		return err
 	}
-	for _, step := range []func() error{w.makePlan, w.compareAll, w.countSaves, w.show} {
+	for _, step := range []func() error{w.makePlan, w.compareAll, w.countStrays, w.show} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -93,11 +94,16 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 			return err
 		}
 	}
-	if err := w.dropDiverged(); err != nil {
+	if err := w.saveDiverged(); err != nil {
 		return err
 	}
+	shown := w.plan.Notes
 	if err := w.send(false); err != nil {
 		return err
+	}
+	isNew := func(note string) bool { return !slices.Contains(shown, note) }
+	for _, note := range rules.Filter(w.plan.Notes, isNew) {
+		w.Note("%s", note)
 	}
 	return report(s, w.result(), "Mirror %s follows %s. See mirror status.", c.Name,
 		countTopics(len(w.plan.Topics)))
@@ -106,8 +112,8 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 func (w *adding) result() any {
 	return struct {
 		api.Plan
-		Saved []*save `json:"saved"`
-	}{w.plan, append([]*save{}, w.saves...)}
+		Saved []*strays `json:"saved"`
+	}{w.plan, append([]*strays{}, w.strays...)}
 }
 
 func (w *adding) makePlan() error {
@@ -185,6 +191,13 @@ func (w *adding) recognize(topic *api.PlannedTopic) error {
 	group.SetLimit(atOnce)
 	for index, end := range topic.Ends {
 		group.Go(func() error {
+			if topic.State == api.Returns {
+				agreed, err := w.logs.agreeUntil(ctx, topic, int32(index), end)
+				if err == nil && agreed < end {
+					err = fmt.Errorf("partition %d: %w at offset %d", index, rules.ErrDifferent, agreed)
+				}
+				return err
+			}
 			equal, err := w.logs.compare(ctx, topic.Name, int32(index), max(end-window, 0), end, topic.Compacted)
 			if common.Add(equal); err != nil {
 				return fmt.Errorf("partition %d: %w", index, err)
@@ -216,12 +229,18 @@ func (w *adding) show() error {
 	if w.JSON {
 		return nil
 	}
-	saved, table := map[string]*save{}, w.Table("TOPIC", "PARTITIONS", "PLAN")
-	for _, s := range w.saves {
+	saved, table := map[string]*strays{}, w.Table("TOPIC", "PARTITIONS", "PLAN")
+	for _, s := range w.strays {
 		saved[s.Topic] = s
 	}
 	for _, topic := range w.plan.Topics {
 		text := plannedTexts[topic.State]
+		if topic.State == api.Diverged && topic.Truncates {
+			text = "is truncated at the fork"
+			if recopied := saved[topic.Name].recopied(); recopied > 0 {
+				text += fmt.Sprintf("; %d of its partitions are copied again from an earlier offset", recopied)
+			}
+		}
 		if s := saved[topic.Name]; s != nil && s.Records > 0 {
 			text += fmt.Sprintf("; %s that only this cluster has, saved to %s",
 				show.Counted(s.Records, "record", "records"), s.To)
@@ -237,11 +256,14 @@ func (w *adding) show() error {
 
 // question returns "" if nothing that this cluster has is touched.
 func (w *adding) question() string {
-	diverged := len(w.topicsIn(api.Diverged))
+	diverged := w.topicsIn(api.Diverged)
+	deleted := len(rules.Filter(diverged, func(topic api.PlannedTopic) bool { return !topic.Truncates }))
 	switch adopted := len(w.request.Adopt) + len(w.topicsIn(api.Empty)); {
-	case diverged > 0:
+	case deleted > 0:
 		return fmt.Sprintf("Delete %s here, with the records that the other cluster no longer keeps, and "+
-			"follow it?", countTopics(diverged))
+			"follow it?", countTopics(deleted))
+	case len(diverged) > 0:
+		return fmt.Sprintf("Truncate %s here, and follow the other cluster?", countTopics(len(diverged)))
 	case adopted > 0:
 		return fmt.Sprintf("Make %s of this cluster read-only, and follow the source?", countTopics(adopted))
 	}

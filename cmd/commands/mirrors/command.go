@@ -20,6 +20,7 @@ type Command struct {
 	Verify   Verify   `cmd:"" help:"Compare the mirrored records with those of the source."`
 	Promote  Promote  `cmd:"" help:"Take topics over from a running source, without losing a record."`
 	Failover Failover `cmd:"" help:"Take topics over from a source that is gone."`
+	Discard  Discard  `cmd:"" help:"End a drill: delete what it has written, and follow the source again."`
 	Reverse  Reverse  `cmd:"" help:"Make a former source follow the cluster that has taken over from it."`
 	Pause    Pause    `cmd:"" help:"Stop copying for a while."`
 	Resume   Resume   `cmd:"" help:"Go on copying, check stopped partitions again, or give up a promotion."`

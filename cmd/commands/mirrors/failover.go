@@ -3,9 +3,11 @@ package mirrors
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
@@ -13,9 +15,13 @@ import (
 // Failover is chronik-server mirror failover.
 type Failover struct {
 	Selection
-	Fence bool `name:"fence" help:"Make these topics read-only at a Chronik source as soon as it can be reached."`
-	Yes   bool `name:"yes" short:"y" help:"Do not ask."`
+	Fence      bool `name:"fence" help:"Make these topics read-only at a Chronik source as soon as it can be reached."`
+	Consistent bool `name:"consistent" help:"Go back to the newest moment at which each transaction was whole, and save the later records."`
+	Drill      bool `name:"drill" help:"Only rehearse: the source goes on, and mirror discard takes the topics back."`
+	Yes        bool `name:"yes" short:"y" help:"Do not ask."`
 }
+
+const drillRemark = "These topics are not copied until mirror discard, which deletes what clients write here."
 
 const failoverRemark = "What the source has taken within AGE may be lost, LAG records at least, and open " +
 	"transactions are aborted. If the source runs, use mirror promote."
@@ -23,21 +29,77 @@ const failoverRemark = "What the source has taken within AGE may be lost, LAG re
 // Run returns when the topics are writable.
 func (f *Failover) Run(s *session.Session) error {
 	request := f.change(api.Failover)
-	request.Fence = f.Fence
+	request.Fence, request.Consistent, request.Drill = f.Fence, f.Consistent, f.Drill
 	w, err := beginSwitch(s, request)
-	if err == nil {
-		err = w.confirmAndSend(f.Yes, "Fail over "+countTopics(len(w.following())), failoverRemark)
-	}
-	if err == nil {
-		err = w.awaitWritable()
-	}
 	if err != nil {
+		return err
+	}
+	question, remark := "Fail over "+countTopics(len(w.following())), failoverRemark
+	if f.Drill {
+		question, remark = "Begin a drill with "+countTopics(len(w.following())), drillRemark
+	}
+	if cut := w.changed.Cut; cut != nil {
+		remark += fmt.Sprintf(" The topics and their groups go back to %s.", cut.At.Local().Format(timeLayout))
+	}
+	if err := w.confirm(f.Yes, question, remark); err != nil {
+		return err
+	}
+	// After a drill, the records come again from a source that runs.
+	if w.changed.Cut != nil && !(f.Drill && w.isCurrent()) {
+		if err := w.saveBeyondCut(); err != nil {
+			w.Note("These topics may have stopped. Repeat the command, or give it up with mirror resume.")
+			return err
+		}
+	}
+	if err := w.send(); err != nil {
+		return err
+	}
+	if err := w.awaitWritable(); err != nil {
 		return err
 	}
 	if s.JSON {
 		return s.Value(w.result())
 	}
 	return w.printLosses()
+}
+
+func (w *switching) isCurrent() bool {
+	return !slices.ContainsFunc(w.following(), func(topic api.Topic) bool { return topic.State != api.Current })
+}
+
+const timeLayout = time.DateTime + " MST"
+
+// saveBeyondCut stops the topics, and saves the records that a consistent failover removes.
+func (w *switching) saveBeyondCut() error {
+	freeze := w.request
+	freeze.Action = api.Freeze
+	frozen, err := w.node.ChangeMirror(w.Context, freeze)
+	if err != nil || frozen.Cut == nil {
+		return err
+	}
+	logs, err := openLogs(w.Session, w.node, w.mirror.Settings)
+	if err != nil {
+		return err
+	}
+	saver, err := newSaver(w.Session, logs)
+	if err != nil {
+		return err
+	}
+	w.request.CutAt = frozen.Cut.At.UnixMilli()
+	for _, topic := range frozen.Cut.Topics {
+		found := &strays{Topic: topic.Name, To: strayName(topic.Name, topic.ID, w.request.CutAt)}
+		for index, fork := range topic.Forks {
+			found.partitions = append(found.partitions,
+				strayRange{fork: fork, from: fork.Stable, end: topic.Ends[index]})
+		}
+		if err := saver.save(found); err != nil {
+			return err
+		}
+		if found.Records > 0 {
+			w.saved = append(w.saved, found)
+		}
+	}
+	return nil
 }
 
 // printLosses names each partition that lacks records, has aborted transactions, or was not current.
@@ -66,19 +128,74 @@ func (w *switching) printLosses() error {
 			}
 		}
 	}
-	err := w.Line("Failed over %s. Clients may write here now.", countTopics(len(w.topics)))
+	sentence := "Failed over %s. Clients may write here now."
+	if w.request.Drill {
+		sentence = "A drill has begun with %s. Clients may write here until mirror discard."
+	}
+	err := w.Line(sentence, countTopics(len(w.topics)))
 	if !oldest.IsZero() {
 		err = errors.Join(err, w.Line("Records that the source has taken after %s may be missing.",
-			oldest.Format(time.DateTime+" MST")))
+			oldest.Format(timeLayout)))
 	}
 	if rows > 0 {
 		err = errors.Join(err, w.Line(""), table.End())
 	}
-	if len(w.topics) > 0 {
-		w.Note("A transaction may be here in some partitions only, so exactly-once applications have to rebuild " +
-			"their state. Keep clients away from the source, and run mirror reverse there when it is back.")
-	}
+	w.printAdvice()
 	return err
+}
+
+func (w *switching) printAdvice() {
+	cutTimes := map[int64]bool{}
+	for _, topic := range w.topics {
+		if topic.Name != image.SchemasTopic {
+			cutTimes[topic.CutAt.UnixMilli()] = true
+		}
+	}
+	isCut := len(cutTimes) == 1 && !cutTimes[time.Time{}.UnixMilli()] || w.request.Consistent && w.wasFollowing
+	switch {
+	case len(w.topics) == 0:
+		return
+	case isCut && len(w.request.Topics) > 0:
+		w.Note("Within these topics, each transaction is whole or absent. Other topics may have another state.")
+	case isCut:
+		w.Note("Each transaction is whole or absent, and the groups are at the offsets that belong to them.")
+	default:
+		w.Note("A transaction may be here in some partitions only, so exactly-once applications have to rebuild " +
+			"their state.")
+	}
+	if !w.request.Drill {
+		w.Note("Keep clients away from the source, and run mirror reverse there when it is back.")
+	}
+}
+
+// Discard is chronik-server mirror discard.
+type Discard struct {
+	Selection
+	Yes bool `name:"yes" short:"y" help:"Do not ask."`
+}
+
+// Run returns when the metadata has the topics following again.
+func (d *Discard) Run(s *session.Session) error {
+	request := d.change(api.Discard)
+	request.DryRun = true
+	changed, err := change(s, request)
+	if err != nil {
+		return err
+	}
+	if len(changed.Topics) == 0 {
+		return report(s, changed, "No such topic is in a drill.")
+	}
+	question := fmt.Sprintf("Delete what the drill has written to %s (%s), and take its groups back?",
+		api.Few(changed.Topics), show.Counted(changed.Discarded, "offset", "offsets"))
+	if err := s.Confirm(d.Yes, question); err != nil {
+		return err
+	}
+	request.DryRun, request.Topics = false, changed.Topics
+	if changed, err = change(s, request); err != nil {
+		return err
+	}
+	return report(s, changed, "The drill is discarded, and mirror %s goes on with %s.", d.Name,
+		api.Few(changed.Topics))
 }
 
 func abortedText(p *api.Partition) string {
@@ -98,11 +215,18 @@ type Remove struct {
 const removeRemark = "These topics stop following, and become writable as they are, like after " +
 	"mirror failover."
 
+func (w *switching) drillWarning() string {
+	if slices.ContainsFunc(w.topics, func(topic api.Topic) bool { return topic.Drill }) {
+		return " The records of the drill stay for good."
+	}
+	return ""
+}
+
 // Run removes the mirror.
 func (r *Remove) Run(s *session.Session) error {
 	w, err := beginSwitch(s, api.Change{Name: r.Name, Action: api.Remove})
 	if err == nil {
-		err = w.confirmAndSend(r.Yes, "Remove the mirror "+r.Name, removeRemark)
+		err = w.confirmAndSend(r.Yes, "Remove the mirror "+r.Name, removeRemark+w.drillWarning())
 	}
 	if err != nil {
 		return err

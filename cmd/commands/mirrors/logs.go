@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 const (
@@ -34,6 +35,8 @@ type logs struct {
 	node    *nodeapi.Client
 	mirror  image.Mirror
 	leaders *logreader.Leaders
+	// oneBatch makes each read of the source fetch a single batch. Nodes of older releases refuse that.
+	oneBatch bool
 }
 
 func openLogs(s *session.Session, node *nodeapi.Client, mirror image.Mirror) (*logs, error) {
@@ -78,10 +81,50 @@ func (l *logs) here(ctx context.Context, topic string, index int32, from, until 
 	}, from, until)
 }
 
+// eachBatch calls take for all batches of this cluster with offsets in [from, until), also uncommitted ones.
+func (l *logs) eachBatch(ctx context.Context, topic string, index int32, from, until protocol.Offset,
+	take func(batch.Batch) error,
+) error {
+	for from < until {
+		var records []byte
+		err := retry(ctx, func() error {
+			return l.leaders.Do(ctx, topic, index, func(r logreader.Reader) error {
+				fetched, err := r.Fetch(ctx, int64(from), logreader.Options{MaxBytes: fetchBytes, MaxWait: time.Second})
+				if records = fetched.RecordBatches; errors.Is(err, kerr.OffsetOutOfRange) {
+					start, err := r.SkipDeleted(ctx, int64(from))
+					if err == nil {
+						from = protocol.Offset(start)
+					}
+					return err
+				}
+				if err == nil && len(records) == 0 {
+					err = fmt.Errorf("nothing comes from offset %d on", from)
+				}
+				return err
+			})
+		})
+		for err == nil && from < until {
+			var b batch.Batch
+			if b, records, err = rules.NextBatch(records, from); b == nil {
+				break
+			}
+			if from = b.NextOffset(); b.BaseOffset() < until {
+				err = take(b)
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("%s-%d in this cluster: %w", topic, index, err)
+		}
+	}
+	return nil
+}
+
 func (l *logs) readSource(ctx context.Context, topic string, index int32, at protocol.Offset,
 ) (found api.Records, err error) {
 	err = retry(ctx, func() (err error) {
-		found, err = l.node.ReadSource(ctx, api.Read{Mirror: l.mirror, Topic: topic, Partition: index, Offset: at})
+		found, err = l.node.ReadSource(ctx, api.Read{
+			Mirror: l.mirror, Topic: topic, Partition: index, Offset: at, OneBatch: l.oneBatch,
+		})
 		return err
 	})
 	return found, err
@@ -108,19 +151,27 @@ func (l *logs) compare(ctx context.Context, topic string, index int32, from, unt
 	return comparison.Equal, err
 }
 
-// agreeUntil returns the offset at which the logs begin to differ before until, or else until. It goes back
-// until it finds a range in which they agree.
-func (l *logs) agreeUntil(ctx context.Context, topic string, index int32, until protocol.Offset,
-	compacted bool,
+// agreeUntil returns the offset at which a topic and its fork begin to differ before until, or else until. It
+// goes back until it finds a record that both have, or a whole window without a difference. Usually the last
+// record is enough, so that the link carries little more than the former source lacks.
+func (l *logs) agreeUntil(ctx context.Context, topic *api.PlannedTopic, index int32, until protocol.Offset,
 ) (protocol.Offset, error) {
-	agreed := until
-	for size := protocol.Offset(window); until > 0; size *= 2 {
+	const fewOffsets = 4
+	agreed, size, reader := until, protocol.Offset(window), *l
+	if topic.Truncates { // Then all nodes know api.Read.OneBatch.
+		size = 1
+	}
+	for ; until > 0; size *= 2 {
 		from := max(until-size, 0)
-		comparison := l.comparison(ctx, topic, index, from, until, compacted)
-		if err := comparison.Run(); !errors.Is(err, rules.ErrDifferent) {
+		reader.oneBatch = size <= fewOffsets
+		comparison := reader.comparison(ctx, topic.Name, index, from, until, topic.Compacted)
+		switch err := comparison.Run(); {
+		case errors.Is(err, rules.ErrDifferent):
+			agreed = max(comparison.DiffersAt, from)
+		case err != nil || size >= window || comparison.Equal > 0:
 			return agreed, err
 		}
-		agreed, until = max(comparison.DiffersAt, from), from
+		until = from
 	}
 	return agreed, nil
 }

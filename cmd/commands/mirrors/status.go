@@ -106,6 +106,9 @@ func (c *Status) printMirror(s *session.Session, mirror *api.Mirror) error {
 			}
 			table.Row(part.Name, show.Right(age), note)
 		}
+		if mirror.CutAge != nil {
+			table.Row("cuts", show.Right(ageText(mirror.CutAge)), "what failover --consistent goes back to")
+		}
 		err = errors.Join(err, s.Line(""), table.End())
 	}
 	var lines []string
@@ -127,6 +130,9 @@ func printTopics(s *session.Session, topics []api.Topic) error {
 		note := topic.Problem
 		if note == "" && topic.GivenUp != "" {
 			note = "its last promotion was given up: " + topic.GivenUp
+		}
+		if note == "" && topic.Drill {
+			note = "in a drill"
 		}
 		lag, age := progressTexts(topic.Progress)
 		table.Row(topic.Name, len(topic.Partitions), string(topic.State), lag, age, note)

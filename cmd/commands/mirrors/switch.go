@@ -18,11 +18,14 @@ const writableTimeout = time.Minute
 // switching is a change that makes topics writable.
 type switching struct {
 	*session.Session
-	node    *nodeapi.Client
-	request api.Change
-	names   []string    // of the topics that are meant
-	topics  []api.Topic // as they were last seen
-	mirror  api.Mirror
+	node         *nodeapi.Client
+	request      api.Change
+	names        []string    // of the topics that are meant
+	topics       []api.Topic // as they were last seen
+	mirror       api.Mirror
+	changed      api.Changed // the last response
+	wasFollowing bool        // All topics followed when the command began.
+	saved        []*strays
 }
 
 // beginSwitch checks a request, and finds the state of its topics.
@@ -37,8 +40,10 @@ func beginSwitch(s *session.Session, request api.Change) (*switching, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &switching{Session: s, node: node, request: request, names: changed.Topics}
-	return w, w.await(0, func() bool { return true })
+	w := &switching{Session: s, node: node, request: request, names: changed.Topics, changed: changed}
+	err = w.await(0, func() bool { return true })
+	w.wasFollowing = len(w.following()) == len(w.topics)
+	return w, err
 }
 
 func (w *switching) await(within time.Duration, done func() bool) error {
@@ -53,10 +58,17 @@ func (w *switching) following() []api.Topic {
 	return rules.Filter(w.topics, func(topic api.Topic) bool { return !topic.Promoted })
 }
 
-// confirmAndSend shows the topics that still follow with a remark, asks, and sends the request.
 func (w *switching) confirmAndSend(yes bool, verb, remark string) error {
+	if err := w.confirm(yes, verb, remark); err != nil {
+		return err
+	}
+	return w.send()
+}
+
+// confirm shows the topics that still follow with a remark, and asks.
+func (w *switching) confirm(yes bool, verb, remark string) error {
 	following := w.following()
-	if len(following) > 0 && !w.JSON {
+	if (len(following) > 0 || w.request.Action == api.Remove && w.drillWarning() != "") && !w.JSON {
 		if err := printTopics(w.Session, following); err != nil {
 			return err
 		}
@@ -64,12 +76,19 @@ func (w *switching) confirmAndSend(yes bool, verb, remark string) error {
 		w.Note("%s", remark)
 	}
 	if len(following) > 0 || w.request.Action == api.Remove {
-		if err := w.Confirm(yes, verb+"?"); err != nil {
-			return err
+		return w.Confirm(yes, verb+"?")
+	}
+	return nil
+}
+
+func (w *switching) send() (err error) {
+	shown := w.changed.Notes
+	w.changed, err = w.node.ChangeMirror(w.Context, w.request)
+	if w.names = w.changed.Topics; w.JSON || !slices.Equal(shown, w.changed.Notes) {
+		for _, note := range w.changed.Notes {
+			w.Note("%s", note)
 		}
 	}
-	changed, err := w.node.ChangeMirror(w.Context, w.request)
-	w.names = changed.Topics
 	return err
 }
 
@@ -99,6 +118,7 @@ type Promote struct {
 	Selection
 	Timeout     time.Duration `name:"timeout" default:"2m" placeholder:"TIME" help:"Give up after this time, and leave the source in charge (default 2m)."`
 	ReadOnlyFor time.Duration `name:"read-only-for" placeholder:"TIME" help:"Let the copy catch up first, and give up once the source has been read-only for so long, such as 10s."`
+	Redirect    bool          `name:"redirect" help:"Afterwards have the source send its producers and consumers to their bootstrap address."`
 	DryRun      bool          `name:"dry-run" help:"Only check that nothing would hold up the promotion."`
 	Yes         bool          `name:"yes" short:"y" help:"Do not ask."`
 }
@@ -109,7 +129,7 @@ const promoteRemark = "A Chronik source becomes read-only. Kafka does not, so " 
 // Run returns when the topics are writable, or the promotion has been given up.
 func (p *Promote) Run(s *session.Session) error {
 	request := p.change(api.Promote)
-	request.Timeout, request.ReadOnlyFor = p.Timeout, p.ReadOnlyFor
+	request.Timeout, request.ReadOnlyFor, request.Redirect = p.Timeout, p.ReadOnlyFor, p.Redirect
 	w, err := beginSwitch(s, request)
 	if err != nil {
 		return err
@@ -119,6 +139,13 @@ func (p *Promote) Run(s *session.Session) error {
 	}
 	if p.DryRun {
 		return w.rehearse()
+	}
+	if p.Redirect && len(w.following()) > 0 { // An obstacle would otherwise cost the whole timeout.
+		check := request
+		check.Action, check.ReadOnlyFor = api.Check, 0
+		if _, err := w.node.ChangeMirror(w.Context, check); err != nil {
+			return err
+		}
 	}
 	earlier := w.failedOver()
 	if err := w.confirmAndSend(p.Yes, "Promote "+countTopics(len(w.following())), promoteRemark); err != nil {
@@ -133,7 +160,22 @@ func (p *Promote) Run(s *session.Session) error {
 	if err := w.awaitWritable(); err != nil {
 		return err
 	}
+	if p.Redirect {
+		if err := w.awaitRedirect(); err != nil {
+			return err
+		}
+	}
 	return w.reportPromotion(earlier)
+}
+
+func (w *switching) awaitRedirect() error {
+	const within = 30 * time.Second
+	if err := w.await(within, func() bool { return w.mirror.Redirected }); err != nil || w.mirror.Redirected {
+		return err
+	}
+	w.printNotes()
+	return errors.New("the topics are promoted, but the source keeps its clients; --redirect has to be " +
+		"given with the promotion of the last topic")
 }
 
 func (w *switching) checkPromotable() error {
@@ -172,7 +214,7 @@ func (w *switching) rehearse() error {
 
 // printNotes says which groups and users will differ from those of the source.
 func (w *switching) printNotes() {
-	for _, note := range w.mirror.Notes {
+	for _, note := range slices.Concat(w.mirror.Notes, w.changed.Notes) {
 		w.Note("%s", note)
 	}
 }
@@ -237,5 +279,6 @@ func (w *switching) awaitPromotion(timeout time.Duration) error {
 func (w *switching) result() any {
 	return struct {
 		Topics []api.Topic `json:"topics"`
-	}{append([]api.Topic{}, w.topics...)}
+		Saved  []*strays   `json:"saved,omitempty"`
+	}{append([]api.Topic{}, w.topics...), w.saved}
 }

@@ -167,6 +167,9 @@ func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 	if s.downgrade != nil {
 		options = append(options, kgo.WithHooks(s.downgrade))
 	}
+	if s.target.file.ID != "" { // A cluster that sends its clients to another one still serves its commands.
+		options = append(options, kgo.SoftwareNameAndVersion("chronik", "1"))
+	}
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(s.target.Server...), kgo.ClientID(cmp.Or(s.target.file.ID, "chronik")),
 		kgo.RetryTimeout(retryTimeout), kgo.RecordDeliveryTimeout(retryTimeout),

@@ -83,6 +83,12 @@ func describeMirroring(request any) (action string, resources []string) {
 	}
 	change := request.(api.Change)
 	resources = []string{"MIRROR:" + change.Name, "ACTION:" + string(change.Action)}
+	if change.Drill {
+		resources = append(resources, "MODE:drill")
+	}
+	if change.Consistent {
+		resources = append(resources, "MODE:consistent")
+	}
 	for _, topic := range change.Topics {
 		resources = append(resources, "TOPIC:"+topic)
 	}

@@ -113,7 +113,9 @@ func (l *Leader) sample(partitions []Partition) []Sample {
 			samples[i].Error = err.Error()
 			continue
 		}
-		l.sampled.Store(p, sampledLog{led.log, led.view, led.state.Epoch})
+		if l.prefix != nil {
+			l.sampled.Store(p, sampledLog{led.log, led.view, led.state.Epoch})
+		}
 		s := &samples[i]
 		s.Group, s.Epoch = led.state.Group, led.state.Epoch
 		s.Start, s.End = int64(led.view.Start()), int64(led.view.End())

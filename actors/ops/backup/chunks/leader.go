@@ -32,7 +32,8 @@ type Leader struct {
 	sampled   sync.Map // Partition → sampledLog
 }
 
-// NewLeader returns the leader for the replicas of a node and its bucket.
+// NewLeader returns the leader for the replicas of a node and its bucket. Without one, it serves only the
+// steps of a cut.
 func NewLeader(env *request.Env, prefix *archive.Prefix) *Leader {
 	return &Leader{
 		env: env, prefix: prefix, transfers: make(chan struct{}, maxTransfers),
@@ -48,6 +49,8 @@ type bucketError struct{ error }
 // Serve answers a request. After an error the request may be repeated, at the leader of that time.
 func (l *Leader) Serve(ctx context.Context, r Request) (response Response, err error) {
 	switch {
+	case l.prefix == nil && (r.Save != nil || r.Load != nil || r.SaveSchemas != nil):
+		err = errors.ErrUnsupported
 	case r.Save != nil || r.Load != nil:
 		return l.transfer(ctx, r)
 	case r.Limit != nil:

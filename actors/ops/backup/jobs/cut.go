@@ -81,8 +81,13 @@ func (n *Node) takeCut(ctx context.Context) (*cut, error) {
 // after all others, so that it has their schemas.
 func (n *Node) cutTopics(i *image.Image) (topics []*image.Topic) {
 	for topic := range i.Topics() {
-		inBucket := !topic.Internal() && (kafkaconfig.IsTiered(topic.Configs) || n.covers(i, topic))
-		if inBucket && !isPending(topic) && topic.Name != image.SchemasTopic || topic.Name == image.OffsetsTopic {
+		isWanted := !topic.Internal()
+		if n.standby != nil {
+			isWanted = isWanted && topic.Name != image.ImportTopic && n.standby.Selects(topic.Name)
+		} else {
+			isWanted = isWanted && (kafkaconfig.IsTiered(topic.Configs) || n.covers(i, topic))
+		}
+		if isWanted && !isPending(topic) && topic.Name != image.SchemasTopic || topic.Name == image.OffsetsTopic {
 			topics = append(topics, topic)
 		}
 	}

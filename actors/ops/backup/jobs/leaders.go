@@ -38,8 +38,12 @@ func (n *Node) callNode(ctx context.Context, node int32, r chunks.Request, timeo
 		return response, errNoLeader
 	case node == n.Env.NodeID:
 		return n.Chunks.Serve(ctx, r)
+	case n.standby != nil:
+		response, err = n.standby.Call(ctx, node, r, timeout)
+	default:
+		response, err = ChunksMethod.Within(timeout).Call(ctx, link.LinksFunc(n.Link), node, r)
 	}
-	if response, err = ChunksMethod.Within(timeout).Call(ctx, link.LinksFunc(n.Link), node, r); err != nil {
+	if err != nil {
 		err = fmt.Errorf("node %d: %w", node, err)
 	}
 	return response, err

@@ -51,6 +51,8 @@ type Node struct {
 	Retention func() manifest.Retention
 	Grace     func() time.Duration           // remote.grace
 	FirstUser func() (name, password string) // access.first_user of this node
+
+	standby *Standby // nil unless the node only takes cuts for that
 }
 
 // Progress receives a job's current step and its count of finished items; total is 0 for a step without a

@@ -203,8 +203,8 @@ func (r *restore) noteRecoveries(chosen *version, all []*version) {
 			}
 		}
 		if len(recovered) > 0 {
-			r.note("These partitions lost their quorum after backup %s, so this restore may lack records that "+
-				"--backup %[1]s restores: %s.", path.Base(v.object), named(recovered))
+			r.note("These partitions lost their quorum after backup %s, or a mirror truncated them, so this restore "+
+				"may lack records that --backup %[1]s restores: %s.", path.Base(v.object), named(recovered))
 		}
 	}
 }

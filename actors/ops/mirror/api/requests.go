@@ -57,6 +57,11 @@ type Adoption struct {
 	Topic string            `json:"topic"`
 	ID    string            `json:"id"`
 	Ends  []protocol.Offset `json:"ends"`
+	// Truncate lets a Diverged topic go back to its forks. The caller has saved what only this cluster has.
+	Truncate bool    `json:"truncate,omitempty"`
+	Differs  []int32 `json:"differs,omitempty"` // the partitions that have other records before the fork too
+	// Kept is PlannedTopic.Kept as the caller has seen it. No partition ends earlier, unless it Differs.
+	Kept []protocol.Offset `json:"kept,omitempty"`
 }
 
 // Plan says what Add has done, or would do.
@@ -75,7 +80,7 @@ const (
 	Empty    = "empty"    // It has never had a record here, and the mirror takes it over.
 	Exists   = "exists"   // It has records here, and needs an Adoption.
 	Returns  = "returns"  // The source's topic has forked from it, and it ends there. It needs an Adoption.
-	Diverged = "diverged" // The source's topic has forked from it, and it ends elsewhere. It has to be deleted.
+	Diverged = "diverged" // The source's topic has forked from it, and it ends elsewhere. See Truncates.
 )
 
 // PlannedTopic is a selected topic of the source.
@@ -93,6 +98,13 @@ type PlannedTopic struct {
 	Forks  []partition.Fork  `json:"forks,omitempty"` // of the source's partitions, with Returns and Diverged
 	// Final says that it is sealed and has no open transaction, so that Ends cannot change.
 	Final bool `json:"final,omitempty"`
+	// Truncates says that a Diverged topic takes an Adoption once it is Final. Otherwise it has to be deleted.
+	Truncates bool `json:"truncates,omitempty"`
+	// Kept has the offsets at which the partitions end after that. One that is below its fork is copied again
+	// from there, or from its entry of SourceStarts.
+	Kept         []protocol.Offset `json:"kept,omitempty"`
+	SourceStarts []protocol.Offset `json:"source_starts,omitempty"`
+	Differs      []int32           `json:"differs,omitempty"` // as in Adoption, as far as the leader epochs tell
 }
 
 // Action is what a Change does.
@@ -110,6 +122,10 @@ const (
 	Seal Action = "seal"
 	// Check changes nothing in either cluster, and fails with what a promotion would wait for.
 	Check Action = "check"
+	// Freeze stops the topics for a consistent Failover, so that the records beyond the cut can be saved.
+	Freeze Action = "freeze"
+	// Discard ends a drill.
+	Discard Action = "discard"
 )
 
 // Change changes a mirror, or some of its topics. It may be repeated. The response is Changed, and comes once
@@ -124,12 +140,37 @@ type Change struct {
 
 	// ReadOnlyFor is for Promote and Check; see image.Copy.ReadOnlyMillis.
 	ReadOnlyFor time.Duration `json:"read_only_for_ns,omitempty"`
-	Fence       bool          `json:"fence,omitempty"` // of Failover; see image.Copy.Fences
+	Fence       bool          `json:"fence,omitempty"`    // of Failover; see image.Copy.Fences
+	Redirect    bool          `json:"redirect,omitempty"` // of Promote and Check; see image.Copy.Redirects
+
+	// The following fields are for Failover. Unless it is a drill, a consistent one names the cut of Freeze.
+	Drill      bool  `json:"drill,omitempty"`
+	Consistent bool  `json:"consistent,omitempty"`
+	CutAt      int64 `json:"cut_at,omitempty"` // in Unix milliseconds
 }
 
 // Changed is the response to Change.
 type Changed struct {
 	Topics []string `json:"topics"` // that the change is about
+	Notes  []string `json:"notes,omitempty"`
+	// Cut is what a consistent failover goes back to. It is nil if the topics are consistent as they are.
+	Cut *Cut `json:"cut,omitempty"`
+	// Discarded counts the offsets that Discard removes.
+	Discarded int64 `json:"discarded,omitempty"`
+}
+
+// Cut is a moment at which each transaction of the source was whole.
+type Cut struct {
+	At     time.Time  `json:"at"`
+	Topics []CutTopic `json:"topics"`
+}
+
+// CutTopic says where the partitions of a topic end, and where they go back to.
+type CutTopic struct {
+	Name  string            `json:"name"`
+	ID    string            `json:"id"`
+	Ends  []protocol.Offset `json:"ends"`
+	Forks []partition.Fork  `json:"forks"`
 }
 
 // Read asks a node for committed records of a partition of a source. The response is Records.
@@ -138,6 +179,7 @@ type Read struct {
 	Topic     string          `json:"topic"`
 	Partition int32           `json:"partition"`
 	Offset    protocol.Offset `json:"offset"`
+	OneBatch  bool            `json:"one_batch,omitempty"` // Otherwise the response has as many as fit.
 }
 
 // Records is the response to Read. If the offset is below Start or not below Stable, it has no batches.

@@ -51,8 +51,12 @@ type Mirror struct {
 	Topics   []Topic  `json:"topics"`
 	Uncopied []string `json:"uncopied,omitempty"` // selected topics of the source that cannot be copied
 	Waiting  string   `json:"waiting,omitempty"`  // what a promotion waits for
-	Problems []string `json:"problems"`
-	Notes    []string `json:"notes"`
+	// CutAge is the age, in seconds, of the cut that a consistent failover goes back to; nil if none is known.
+	CutAge *float64 `json:"cut_age_seconds,omitempty"`
+	// Redirected says that a promotion has had the source send its clients to their bootstrap address.
+	Redirected bool     `json:"redirected,omitempty"`
+	Problems   []string `json:"problems"`
+	Notes      []string `json:"notes"`
 }
 
 // The values of Part.Name besides ACLs, Groups and Users.
@@ -78,6 +82,8 @@ type Topic struct {
 	FailedOver bool        `json:"failed_over,omitempty"` // It was promoted as it was, and may lack records.
 	Deadline   time.Time   `json:"deadline,omitzero"`     // of its promotion
 	GivenUp    string      `json:"given_up,omitempty"`    // what its last promotion waited for in vain
+	Drill      bool        `json:"drill,omitempty"`       // It is failed over until mirror discard.
+	CutAt      time.Time   `json:"cut_at,omitzero"`       // that its failover has gone back to
 	Partitions []Partition `json:"partitions"`
 }
 

@@ -107,6 +107,9 @@ func (a *Actor) onTick(c *kit.Context) {
 			p.noteProgress(c) // The fetcher for the source's former leader may have written the progress last.
 		}
 		a.maybeRenewCurrentAt(c, p)
+		if p.step == fetching && p.tail.laterStart > p.tail.start {
+			a.proposeAll(c, p, p.tail.releaseStart(nil, partition.HoldOf(p.Replica).Start), 0)
+		}
 	}
 }
 

@@ -152,6 +152,7 @@ func (a *Actor) take(c *kit.Context, p *cursor, fetched *kmsg.FetchResponseTopic
 		end: protocol.Offset(fetched.HighWatermark), sentAt: completeAt(sent), now: c.Now().UnixMilli(),
 		compacted: config.Compact, tombstoneMillis: config.Log.DeleteRetentionMs,
 		currentAt: p.Progress.CurrentAt(), keepRetention: a.assignment.KeepRetention,
+		heldStart: partition.HoldOf(p.Replica).Start,
 	}
 	if len(r.records) > 0 && partition.LacksSpace(p.Replica) {
 		a.retry(c, p, errNoSpace)

@@ -30,7 +30,10 @@ type tail struct {
 	// skipTo is the start of the source's log if that is beyond next. The gap is filled only when the source has
 	// shown what follows, because its log may start in the middle of a batch.
 	skipTo protocol.Offset
-	open   []partition.OpenTransaction // at the beginning of the session
+	// laterStart is where the log is to start once no cut holds it back.
+	laterStart protocol.Offset
+	skipped    protocol.Offset             // the end of the last gap that the source had deleted
+	open       []partition.OpenTransaction // at the beginning of the session
 
 	last       partition.Fingerprint // at the beginning of the session
 	unverified bool                  // The next response has to begin with that batch.
@@ -138,6 +141,7 @@ type response struct {
 	tombstoneMillis int64 // delete.retention.ms
 	currentAt       int64 // see progress.Partition
 	keepRetention   bool
+	heldStart       protocol.Offset // see partition.Hold
 }
 
 // take appends the requests that a response leads to. After an error, none of them may be proposed.
@@ -220,6 +224,7 @@ func (t *tail) append(requests []any, b batch.Batch) []any {
 // have been among them. Such a transaction would hold up consumers for ever, so it is aborted in the gap.
 func (t *tail) fill(requests []any, until protocol.Offset, now int64) ([]any, error) {
 	if lost := min(until, t.skipTo) - t.next; lost > 0 {
+		t.skipped = t.skipTo
 		if protocol.Offset(len(t.open)) > lost {
 			return nil, fail("the source has deleted the offsets from %d on before they were copied, and some of "+
 				"%d open transactions may have ended there", t.next, len(t.open))
@@ -249,8 +254,24 @@ func (t *tail) followStart(requests []any, r *response, wasEmpty bool) (_ []any,
 			return nil, err
 		}
 	}
-	if start := min(r.start, t.next); start > t.start && (wasEmpty || !r.keepRetention) {
-		t.start, requests = start, append(requests, partition.DeleteRecords{Offset: start, Session: t.session})
+	if start := min(r.start, t.next); wasEmpty {
+		return t.advanceStart(requests, start), nil
+	} else if !r.keepRetention {
+		t.laterStart = start
 	}
-	return requests, nil
+	return t.releaseStart(requests, r.heldStart), nil
+}
+
+// releaseStart follows the start of the source as far as a hold allows. Offsets that were skipped are not
+// held, so that no cut takes them for records.
+func (t *tail) releaseStart(requests []any, held protocol.Offset) []any {
+	return t.advanceStart(requests, min(t.laterStart, max(held, t.skipped)))
+}
+
+func (t *tail) advanceStart(requests []any, start protocol.Offset) []any {
+	if start <= t.start {
+		return requests
+	}
+	t.start = start
+	return append(requests, partition.DeleteRecords{Offset: start, Session: t.session})
 }

@@ -82,6 +82,9 @@ func (a *addition) planReturn(*kit.Context) error {
 	if a.begins(api.ACLs) && a.probe.hasACLs {
 		revocations.AddACLs(a.probe.acls)
 	}
+	if a.begins(api.Groups) {
+		revocations.AddGroupConfigs()
+	}
 	a.plan.Notes, a.revoke = append(a.plan.Notes, revocations.Notes()...), revocations.Save
 	return nil
 }

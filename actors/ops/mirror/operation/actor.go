@@ -11,10 +11,12 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/progress"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -34,16 +36,21 @@ type Options struct {
 	Log    *zerolog.Logger
 }
 
-// Call asks another node for its reports on a mirror, or to test a source.
+// Call asks another node for one of its fields: its reports on a mirror, the test of a source, the offers for
+// a truncation, or a step of a cut.
 type Call struct {
-	Report *string `json:"report,omitempty"` // the name of the mirror; "" for all
-	Probe  *Probe  `json:"probe,omitempty"`
+	Report *string         `json:"report,omitempty"` // the name of the mirror; "" for all
+	Probe  *Probe          `json:"probe,omitempty"`
+	Offers *Offers         `json:"offers,omitempty"`
+	Cut    *chunks.Request `json:"cut,omitempty"`
 }
 
 // Answer is the response to a Call.
 type Answer struct {
-	Reports  map[string]progress.Report `json:"reports,omitempty"`
-	Findings Findings                   `json:"findings,omitzero"`
+	Reports  map[string]progress.Report  `json:"reports,omitempty"`
+	Findings Findings                    `json:"findings,omitzero"`
+	Offers   []partition.TruncationOffer `json:"offers,omitempty"`
+	Cut      chunks.Response             `json:"cut,omitzero"`
 }
 
 // Method is the call between nodes.

@@ -101,7 +101,7 @@ func (a *addition) run(c *kit.Context, done steps.Done) {
 	steps.InOrder(
 		steps.Now(func(*kit.Context) error { return validate(&a.plan.Mirror) }), a.local.CatchUp,
 		steps.Now(a.inherit), a.probeHere, a.probeOthers, a.measure, a.checkOneWay, steps.Now(a.planTopics),
-		steps.Now(a.planReturn), a.store,
+		steps.Now(a.planReturn), a.planTruncations, a.store,
 	)(c, done)
 }
 
@@ -116,6 +116,9 @@ func (a *addition) inherit(*kit.Context) error {
 		return errors.New("mirroring is possible as soon as all nodes have joined and run this version or " +
 			"a newer one")
 	}
+	if mirror.Cuts && !current.Reads(image.SalvageFormat) {
+		return errors.New("--cuts works as soon as all nodes run this version")
+	}
 	before, found := image.FindMirror(current, mirror.Name)
 	mirror.Version, mirror.Cluster, mirror.Paused, mirror.Ended = before.Version, "", false, false
 	if a.plan.Replaces = found && !before.Ended; !a.plan.Replaces {
@@ -128,7 +131,7 @@ func (a *addition) inherit(*kit.Context) error {
 		if topic.Copy.Is(image.Promoted) && selection.Selects(topic.Name) && !mirror.Reverses {
 			mirror.Except = append(mirror.Except, topic.Name)
 		}
-		if topic.Copy.Follows() && !selection.Selects(topic.Name) {
+		if (topic.Copy.Follows() || topic.Copy.InDrill()) && !selection.Selects(topic.Name) {
 			a.refuse("topic %s follows the mirror, and the new patterns leave it out; promote it, or delete it while "+
 				"the mirror is paused", topic.Name)
 		}
@@ -235,11 +238,15 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 	for _, adoption := range a.request.Adopt {
 		adoptions[adoption.Topic] = adoption
 	}
-	adopted := rules.Filter(a.plan.Topics, func(t api.PlannedTopic) bool { return t.ID != "" })
-	for _, topic := range adopted {
+	exists := func(t api.PlannedTopic) bool { return t.ID != "" }
+	for i := range a.plan.Topics {
+		topic := &a.plan.Topics[i]
+		if topic.State == api.Returns && len(adoptions[topic.Name].Differs) > 0 {
+			topic.State = api.Diverged
+		}
 		switch adoption, given := adoptions[topic.Name]; {
-		case topic.State == api.Empty:
-		case topic.State == api.Diverged || !given:
+		case topic.State == api.Empty || !exists(*topic):
+		case !given || topic.State == api.Diverged && !(adoption.Truncate && topic.Truncates && topic.Final):
 			a.refuse("topic %s: %v", topic.Name, syncer.ErrNoCopy)
 		case adoption.ID != topic.ID || !slices.Equal(adoption.Ends, topic.Ends):
 			a.refuse("topic %s has changed here since it was compared; stop its producers", topic.Name)
@@ -261,15 +268,22 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 	if !a.plan.Replaces && !a.followsAgain() {
 		disown = syncer.Disown(a.local, mirror.Name)
 	}
-	steps.InOrder(forget, disown, a.revoke, a.local.Submit(controller.SetMirror(*mirror)),
-		steps.Each(adopted, site.Parallel, a.adopt), a.returnOffsets)(c, done)
+	forgetCut := steps.InOrder() // A cut that lacks older topics would take all of their records away.
+	if slices.ContainsFunc(a.plan.Topics, func(t api.PlannedTopic) bool { return t.State != api.Mirrored }) {
+		forgetCut = syncer.ForgetCut(a.local, mirror.Name)
+	}
+	adopt := func(c *kit.Context, done steps.Done) { // A truncation has changed their ends.
+		steps.Each(rules.Filter(a.plan.Topics, exists), site.Parallel, a.adopt)(c, done)
+	}
+	steps.InOrder(a.truncate(adoptions), forget, disown, a.revoke, forgetCut,
+		a.local.Submit(controller.SetMirror(*mirror)), forgetCut, adopt, a.returnOffsets)(c, done)
 }
 
 // returnOffsets lets the groups of a former source follow those of the cluster that has taken over.
 func (a *addition) returnOffsets(c *kit.Context, done steps.Done) {
 	returned := map[string]bool{}
 	for _, topic := range a.plan.Topics {
-		if topic.State == api.Returns {
+		if topic.State == api.Returns || topic.State == api.Diverged {
 			returned[topic.Name] = true
 		}
 	}

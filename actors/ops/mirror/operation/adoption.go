@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,10 +18,10 @@ func (a *addition) compare(planned *api.PlannedTopic, source *site.Topic, topic 
 	switch {
 	case topic == nil:
 		return nil
-	case topic.Copy.Follows() && topic.Copy.Mirror == a.plan.Mirror.Name:
+	case (topic.Copy.Follows() || topic.Copy.InDrill()) && topic.Copy.Mirror == a.plan.Mirror.Name:
 		planned.State = api.Mirrored
 		return nil
-	case topic.Copy.Follows():
+	case topic.Copy.Follows(), topic.Copy.InDrill():
 		return fmt.Errorf("it follows the mirror %s; leave it out with --except", topic.Copy.Mirror)
 	case topic.Copy.Is(image.Importing):
 		return errors.New("an import is loading it, or was interrupted; repeat the import first")
@@ -32,7 +33,8 @@ func (a *addition) compare(planned *api.PlannedTopic, source *site.Topic, topic 
 			return fmt.Errorf("%s in this cluster: %w", place, end.Err)
 		}
 		planned.Ends, planned.Stable = append(planned.Ends, end.Copy.End), append(planned.Stable, end.Copy.Stable)
-		planned.Final = planned.Final && end.Copy.State.Phase == image.Sealed && end.Copy.Stable == end.Copy.End
+		planned.Final = planned.Final && end.Copy.State.Phase == image.Sealed &&
+			(end.Copy.Stable == end.Copy.End || end.Copy.State.Frozen)
 	}
 	first := site.Place{Topic: topic.Name}
 	if err := a.there.Of(first).Err; err != nil {
@@ -58,7 +60,7 @@ func (a *addition) forkedFrom(topic *image.Topic, place site.Place) bool {
 }
 
 // compareForks plans the way back for a topic from which the source's has forked. It can follow from where it
-// is only if it has taken nothing since: a log cannot give up committed records.
+// is only if it has taken nothing since.
 func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, topic *image.Topic) error {
 	first := site.Place{Topic: topic.Name}
 	here, there := &a.here.Of(first).Copy.State, &a.there.Of(first).Copy.State
@@ -72,6 +74,7 @@ func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, t
 	}
 	// A topic that returns has all that the source had when it forked.
 	planned.State, a.currentAt[topic.Name] = api.Returns, there.Fork.At
+	planned.Truncates = canTruncate(a.local.Image(), topic, source)
 	for index, place := range site.PlacesOf(topic) {
 		var fork partition.Fork // A partition that was added here later has nothing in common with the source.
 		if end := a.there.Of(place); a.forkedFrom(topic, place) {
@@ -84,7 +87,10 @@ func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, t
 			return fmt.Errorf("%s is still being promoted at the source; try again", place)
 		}
 		planned.Forks = append(planned.Forks, fork)
-		if planned.Ends[index] != fork.Offset || fork.AbortedCount > 0 || index >= len(source.Leaders) {
+		start := cmp.Or(a.there.Of(place).Copy, new(partition.CopyDescription)).Start
+		planned.SourceStarts = append(planned.SourceStarts, start)
+		if planned.Ends[index] != fork.Offset || fork.AbortedCount > 0 || index >= len(source.Leaders) ||
+			topic.Copy.IsFrozen() {
 			planned.State = api.Diverged
 		}
 	}

@@ -34,7 +34,8 @@ type change struct {
 func (w *change) run(c *kit.Context, done steps.Done) {
 	steps.InOrder(w.local.CatchUp, steps.Now(w.choose), func(c *kit.Context, done steps.Done) {
 		step, err := w.plan(c.Now())
-		if err != nil || w.request.DryRun {
+		checks := w.request.Consistent || w.request.Action == api.Discard // Their steps know of a dry run.
+		if err != nil || w.request.DryRun && !checks {
 			done(c, err)
 			return
 		}
@@ -64,7 +65,48 @@ func (w *change) choose(*kit.Context) error {
 			return fmt.Errorf("mirror %s has no topic %.80q", w.request.Name, pattern)
 		}
 	}
+	w.topics = rules.Filter(w.topics, w.concerns)
+	w.changed.Topics = w.changed.Topics[:0]
+	for _, topic := range w.topics {
+		w.changed.Topics = append(w.changed.Topics, topic.Name)
+	}
 	return nil
+}
+
+// concerns reports whether the request is about a topic that it has selected. A drill leaves the registry
+// following, so that it knows the schemas of production.
+func (w *change) concerns(topic *image.Topic) bool {
+	switch {
+	case w.request.Action == api.Discard:
+		return topic.Copy.InDrill()
+	case w.request.Drill:
+		return topic.Name != image.SchemasTopic && !topic.Copy.Is(image.Promoted)
+	}
+	return true
+}
+
+// checkNoDrill keeps the records of a drill from becoming real ones.
+func (w *change) checkNoDrill() error {
+	for _, topic := range w.topics {
+		if topic.Copy.InDrill() {
+			return fmt.Errorf("topic %s is in a drill; run mirror discard first, which needs no source", topic.Name)
+		}
+	}
+	return nil
+}
+
+func (w *change) failover() (steps.Step, error) {
+	open, err := w.release(image.Promoted), cmp.Or(w.checkNoDrill(), w.checkSchemasLast())
+	if w.request.Drill {
+		open, err = w.beginDrill(), w.checkDrill()
+	}
+	if !w.request.Consistent {
+		return open, err
+	}
+	if w.request.DryRun || w.request.Action == api.Freeze {
+		open = steps.InOrder()
+	}
+	return w.consistently(open), err
 }
 
 func (w *change) plan(now time.Time) (steps.Step, error) {
@@ -73,8 +115,13 @@ func (w *change) plan(now time.Time) (steps.Step, error) {
 		return nil, fmt.Errorf("%s is for the whole mirror, and takes no topics", request.Action)
 	}
 	// A controller of release 0.4.0 would store the states of the topics without these fields.
-	if (request.Fence || request.ReadOnlyFor != 0) && !w.local.Image().Reads(image.SalvageFormat) {
-		return nil, errors.New("--fence and --read-only-for work as soon as all nodes run this version")
+	isNew := request.Fence || request.ReadOnlyFor != 0 || request.Redirect || request.Drill || request.Consistent
+	if isNew && !w.local.Image().Reads(image.SalvageFormat) {
+		return nil, errors.New("these flags work as soon as all nodes run this version")
+	}
+	if (request.Consistent || request.Drill) && request.Action != api.Failover && request.Action != api.Freeze ||
+		request.Action == api.Freeze && !request.Consistent {
+		return nil, errors.New("only a failover can be consistent or a drill")
 	}
 	switch request.Action {
 	case api.Promote:
@@ -82,8 +129,10 @@ func (w *change) plan(now time.Time) (steps.Step, error) {
 	case api.Check:
 		_, err := w.promote(now)
 		return w.check, err
-	case api.Failover:
-		return w.release(image.Promoted), w.checkSchemasLast()
+	case api.Failover, api.Freeze:
+		return w.failover()
+	case api.Discard:
+		return w.discard()
 	case api.Pause:
 		return w.pause()
 	case api.Resume:
@@ -125,6 +174,8 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 		return nil, fmt.Errorf("--timeout must be from 1s to %v", maxTimeout)
 	case w.request.ReadOnlyFor != 0 && w.request.ReadOnlyFor < time.Second:
 		return nil, errors.New("--read-only-for must be 1s or more")
+	case w.checkNoDrill() != nil:
+		return nil, w.checkNoDrill()
 	case slices.ContainsFunc(following, isPaused):
 		return nil, errors.New("a paused topic cannot catch up; run mirror resume, or mirror failover")
 	case len(w.topics) == 0 && !w.mirror.Ended:
@@ -142,13 +193,15 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	}
 	return w.local.ChangeCopies(following, func(_ *image.Topic, state *image.Copy) bool {
 		isRepeated := state.Deadline == deadline && state.Together == len(following) &&
-			(w.request.ReadOnlyFor == 0 || state.ReadOnlyMillis == readOnly)
+			(w.request.ReadOnlyFor == 0 || state.ReadOnlyMillis == readOnly) &&
+			(state.Redirects || !w.request.Redirect)
 		if state.Phase == image.Following {
 			state.Phase, state.Attempt = image.Promoting, state.Version
 		} else if state.Phase != image.Promoting || isRepeated {
 			return false
 		}
 		state.Deadline, state.GivenUp, state.Together, state.ReadOnlyMillis = deadline, "", len(following), readOnly
+		state.Redirects, state.CutAt = w.request.Redirect, 0
 		return true
 	}), w.checkSchemasLast()
 }
@@ -157,7 +210,7 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 func (w *change) check(c *kit.Context, done steps.Done) {
 	following := rules.Filter(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
 	w.source = site.Open(c, w.options.Connector, w.mirror)
-	check := syncer.CheckPromotion(w.local, w.source, following, w.request.ReadOnlyFor)
+	check := syncer.CheckPromotion(w.local, w.source, w.mirror, following, &w.request)
 	check(c, func(c *kit.Context, err error) {
 		if err != nil {
 			err = fmt.Errorf("a promotion would wait: %w", site.Explain(err))
@@ -190,6 +243,7 @@ func (w *change) release(phase image.CopyPhase) steps.Step {
 				*state = image.Copy{
 					Phase: phase, Version: state.Version, Mirror: state.Mirror, Cluster: state.Cluster,
 					Source: state.Source, LostBelow: state.LostBelow, Fences: w.request.Fence,
+					CutAt: cutAtOf(state, w.request.Consistent),
 				}
 				return changes
 			}))(c, done)
@@ -224,6 +278,10 @@ func (w *change) setPaused(paused bool) steps.Step {
 func (w *change) checkResumable() error {
 	follows := slices.ContainsFunc(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
 	switch {
+	case slices.ContainsFunc(w.topics, func(t *image.Topic) bool { return t.Copy.Frozen && t.Copy.Discards }):
+		return errors.New("a drill is being discarded; repeat mirror discard")
+	case !follows && w.checkNoDrill() != nil:
+		return w.checkNoDrill()
 	case w.mirror.Ended && !follows:
 		return fmt.Errorf("mirror %s has ended, and copies nothing; to follow the source again, delete the topics "+
 			"that clients have written here, and repeat mirror add", w.mirror.Name)
@@ -244,7 +302,7 @@ func (w *change) resume() steps.Step {
 			state.GivenUp = "mirror resume has ended it"
 		}
 		state.Phase, state.Paused, state.Deadline, state.Since, state.Retry = image.Following, false, 0, 0, true
-		state.ReadOnlyMillis = 0
+		state.ReadOnlyMillis, state.Frozen, state.CutAt = 0, false, 0
 		return true
 	})
 	return steps.InOrder(steps.Now(func(*kit.Context) error {
@@ -257,7 +315,7 @@ func (w *change) resume() steps.Step {
 
 func (w *change) seal() (steps.Step, error) {
 	if w.isWhole() || slices.ContainsFunc(w.topics, func(t *image.Topic) bool {
-		return t.Internal() || t.Copy.Follows() || t.Copy.Is(image.Importing)
+		return t.Internal() || t.Copy.Follows() || t.Copy.Is(image.Importing, image.Drilling)
 	}) {
 		return nil, errors.New("only ordinary topics can be sealed, and they have to be named")
 	}

@@ -8,7 +8,7 @@
 //	on panic  stopped; the caller gets an error
 //	loses     the steps that it has not taken yet: the caller repeats the request
 //	mailbox   one by one
-//	blocks    never
+//	blocks    for the offer of a truncation, while compaction records its progress
 //	receives  kafkaclient.Continuation
 //	sends     metadata.Submit, interbroker.Ask, link.Call; the response to Options.Respond
 //

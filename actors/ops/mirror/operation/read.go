@@ -73,7 +73,9 @@ func (w *reading) fetch(c *kit.Context, source site.Source, leader string, place
 ) {
 	request, asked := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
 	asked.Partition, asked.FetchOffset = place.Partition, int64(w.request.Offset)
-	asked.PartitionMaxBytes = readBytes
+	if asked.PartitionMaxBytes = readBytes; w.request.OneBatch {
+		asked.PartitionMaxBytes = 1
+	}
 	request.MaxBytes, request.IsolationLevel, request.MinBytes, request.MaxWaitMillis = readBytes, 1, 1, 500
 	request.Topics = []kmsg.FetchRequestTopic{
 		{Topic: place.Topic, Partitions: []kmsg.FetchRequestTopicPartition{asked}},

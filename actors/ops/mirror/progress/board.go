@@ -52,13 +52,15 @@ type Mirror struct {
 
 // Sync is the outcome of the last rounds in which the metadata was copied.
 type Sync struct {
-	Since    time.Time          // when this node began with it
-	Parts    map[string]Outcome // by api.Part.Name
-	Topics   map[string]string  // the problems of single topics
-	Selected []string           // the source's topics that the mirror takes
-	Problems []string
-	Notes    []string
-	Waiting  string
+	Since      time.Time          // when this node began with it
+	Parts      map[string]Outcome // by api.Part.Name
+	Topics     map[string]string  // the problems of single topics
+	Selected   []string           // the source's topics that the mirror takes
+	Problems   []string
+	Notes      []string
+	Waiting    string
+	CutAt      time.Time // of the newest cut that the copies have reached, or zero
+	Redirected bool      // see api.Mirror
 }
 
 // Outcome is that of one part.

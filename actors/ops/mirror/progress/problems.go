@@ -57,23 +57,33 @@ func (b *Board) Problems() (problems []Problem) {
 	return problems
 }
 
-// Warnings names the topics that a standby cluster has made read-only, since their producers only wait, and
-// the copies whose consumers cannot notice a truncation.
+// Warnings names the topics that a standby cluster has made read-only, since their producers only wait, those
+// in a drill, and the copies whose consumers cannot notice a truncation.
 func Warnings(i *image.Image) (warnings []string) {
 	if names := image.WithoutFreshEpochs(i); len(names) > 0 {
 		warnings = append(warnings, "the leader epochs of "+api.Few(names)+" have reached their limit, so "+
 			"consumers do not notice a restore or an import; restart them after one, and check their offsets")
 	}
-	var sealed []string
+	var sealed, drilled []string
 	for topic := range i.Topics() {
 		if topic.Copy.Is(image.Sealed) {
 			sealed = append(sealed, topic.Name)
+		} else if topic.Copy.InDrill() {
+			drilled = append(drilled, topic.Name)
 		}
+	}
+	if slices.Sort(drilled); len(drilled) > 0 {
+		warnings = append(warnings, "a drill keeps "+api.Few(drilled)+" from being copied; to end it, run "+
+			"chronik-server mirror discard")
 	}
 	if slices.Sort(sealed); len(sealed) == 0 {
 		return warnings
 	}
-	return append(warnings, "a standby cluster takes over "+api.Few(sealed)+", so producers cannot write here; "+
+	consequence := "producers cannot write here"
+	if image.IsHandedOver(i) {
+		consequence = "clients are sent to their bootstrap address"
+	}
+	return append(warnings, "a standby cluster takes over "+api.Few(sealed)+", so "+consequence+"; "+
 		"once it has, run chronik-server mirror reverse")
 }
 

@@ -2,6 +2,7 @@ package progress
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -123,11 +124,13 @@ type Report struct {
 	Problems   []string                   `json:"problems"`
 
 	// Only the node that copies the metadata sets the following fields.
-	Parts   []api.Part        `json:"parts,omitempty"`
-	Topics  map[string]string `json:"topics,omitempty"`
-	Notes   []string          `json:"notes,omitempty"`
-	Waiting string            `json:"waiting,omitempty"`
-	Lacks   bool              `json:"lacks,omitempty"` // a selected topic, whose copy may have been deleted
+	Parts      []api.Part        `json:"parts,omitempty"`
+	Topics     map[string]string `json:"topics,omitempty"`
+	Notes      []string          `json:"notes,omitempty"`
+	Waiting    string            `json:"waiting,omitempty"`
+	CutAge     *float64          `json:"cut_age,omitempty"`
+	Redirected bool              `json:"redirected,omitempty"`
+	Lacks      bool              `json:"lacks,omitempty"` // a selected topic, whose copy may have been deleted
 }
 
 // Reports returns the reports of this node on one mirror, or on all if name is empty.
@@ -147,7 +150,10 @@ func (b *Board) Reports(name string) map[string]Report {
 		}
 		if sync := b.Mirror(mirror.Name).Sync.Load(); sync != nil {
 			report.Parts, report.Topics = sync.describe(b.Env.Now()), sync.Topics
-			report.Notes, report.Waiting = sync.Notes, sync.Waiting
+			report.Notes, report.Waiting, report.Redirected = sync.Notes, sync.Waiting, sync.Redirected
+			if !sync.CutAt.IsZero() {
+				report.CutAge = new(b.Env.Now().Sub(sync.CutAt).Abs().Seconds())
+			}
 			report.Lacks = slices.ContainsFunc(sync.Selected, func(t string) bool { return current.Topic(t) == nil })
 		}
 		reports[mirror.Name] = report
@@ -183,8 +189,10 @@ func Merge(i *image.Image, mirror image.Mirror, reports []Report) api.Mirror {
 		}
 	}
 	status.Problems = append(status.Problems, slices.Sorted(maps.Keys(problems))...)
-	status.Parts, status.Waiting = synced.Parts, synced.Waiting
+	status.Parts, status.Waiting, status.CutAge = synced.Parts, synced.Waiting, synced.CutAge
+	status.Redirected = synced.Redirected
 	status.Notes = append(status.Notes, synced.Notes...)
+	status.Notes = append(status.Notes, interruptions(image.MirroredTopics(i, mirror.Name))...)
 	schemas := api.Part{Name: api.Schemas, Off: "the topic " + image.SchemasTopic + " is not mirrored"}
 	var all []api.Progress
 	for _, topic := range image.MirroredTopics(i, mirror.Name) {
@@ -215,6 +223,25 @@ func Merge(i *image.Image, mirror image.Mirror, reports []Report) api.Mirror {
 	return status
 }
 
+// interruptions returns the notes about topics that wait for a command.
+func interruptions(topics []*image.Topic) (notes []string) {
+	note := func(format string, applies func(*image.Copy) bool) {
+		var names []string
+		for _, topic := range topics {
+			if applies(topic.Copy) {
+				names = append(names, topic.Name)
+			}
+		}
+		if len(names) > 0 {
+			notes = append(notes, fmt.Sprintf(format, api.Few(names)))
+		}
+	}
+	note("These topics are in a drill, and are not copied until mirror discard: %s.", (*image.Copy).InDrill)
+	note("A consistent failover has stopped %s. Repeat it, or give it up with mirror resume.",
+		func(state *image.Copy) bool { return state.Frozen && !state.Discards })
+	return notes
+}
+
 func isSynced(mirror *image.Mirror, synced *Report) bool {
 	if synced.Lacks {
 		return false
@@ -227,6 +254,9 @@ func isSynced(mirror *image.Mirror, synced *Report) bool {
 func mergeTopic(topic *image.Topic, reports []Report) api.Topic {
 	merged := api.Topic{Name: topic.Name, Promoted: !topic.Copy.Follows(), GivenUp: topic.Copy.GivenUp}
 	merged.FailedOver = merged.Promoted && topic.Copy.Deadline == 0 // A promotion leaves its deadline.
+	if merged.Drill = topic.Copy.InDrill(); topic.Copy.CutAt != 0 {
+		merged.CutAt = time.UnixMilli(topic.Copy.CutAt).UTC()
+	}
 	if topic.Copy.Is(image.Promoting) {
 		merged.Deadline = time.UnixMilli(topic.Copy.Deadline).UTC()
 	}

@@ -18,11 +18,12 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kafkaclient/connection"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
 // clientID names the mirrors in the quotas and logs of a source.
-const clientID = "chronik-mirror"
+const clientID = request.MirrorClientID
 
 // Connections are those of one actor to a source. The actor closes them.
 type Connections interface {

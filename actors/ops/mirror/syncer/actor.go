@@ -65,6 +65,9 @@ type Actor struct {
 	groupConfigsDue  time.Time
 	groupConfigsNote string
 
+	cuts          cutKeeper
+	hasRedirected bool // The source has been told to send its clients away.
+
 	sourceHasGroups bool // Some round has found a group there.
 }
 
@@ -119,6 +122,7 @@ func (a *Actor) advance(c *kit.Context) {
 	}
 	r := newRound(a, c.Now(), mirror, image.MirroredTopics(current, mirror.Name))
 	a.maybeGiveUp(c, r.promoting)
+	a.hasRedirected = a.hasRedirected && len(r.following) == 0
 	pause := roundPause
 	switch {
 	case a.running:

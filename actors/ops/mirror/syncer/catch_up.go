@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 )
@@ -89,8 +90,9 @@ func uncommittedText(group string, place site.Place) string {
 
 // catchUp is the progress of one promotion towards its seal.
 type catchUp struct {
-	budget   time.Duration // for which the source may be read-only; 0: until the deadline
-	sealedAt time.Time     // zero while the source is writable
+	budget    time.Duration // for which the source may be read-only; 0: until the deadline
+	redirects bool          // The source is to send its clients away afterwards.
+	sealedAt  time.Time     // zero while the source is writable
 
 	opened      site.Offsets          // the source's ends, below which all transactions have to end
 	uncommitted map[site.Place]string // the offsets that have been in a transaction in each round since then
@@ -113,6 +115,11 @@ func (u *catchUp) waitsFor(r *round, now time.Time, topics []*image.Topic, m mea
 	for _, topic := range topics {
 		if fault := cmp.Or(r.faultOf(topic, m), r.partProblem()); fault != "" {
 			u.forgetMeasurements()
+			return fault
+		}
+	}
+	if u.redirects && len(topics) > 0 {
+		if fault := r.redirectFault(topics, m); fault != "" {
 			return fault
 		}
 	}
@@ -184,6 +191,7 @@ func (r *round) sealCaughtUp(c *kit.Context, m measurement, done steps.Done) {
 	for deadline, topics := range kit.InOrder(promotions) {
 		u := cmp.Or(before[deadline], new(catchUp))
 		u.budget, r.catchUps[deadline] = time.Duration(topics[0].Copy.ReadOnlyMillis)*time.Millisecond, u
+		u.redirects = topics[0].Copy.Redirects
 		if u.sealedAt.IsZero() && slices.ContainsFunc(site.PlacesOf(topics...), isSealed) {
 			u.sealedAt = c.Now()
 		}
@@ -200,10 +208,13 @@ func (r *round) sealCaughtUp(c *kit.Context, m measurement, done steps.Done) {
 
 // CheckPromotion returns the step that fails with what a promotion of some topics would wait for before it
 // seals the source. It changes nothing, and watches both clusters for a quarter of the budget at most.
-func CheckPromotion(local site.Local, source site.Source, topics []*image.Topic, budget time.Duration,
+func CheckPromotion(local site.Local, source site.Source, mirror image.Mirror, topics []*image.Topic,
+	request *api.Change,
 ) steps.Step {
 	const maxWatch = 10 * time.Second
-	r, u := &round{Actor: &Actor{local: local, source: source}}, &catchUp{budget: budget}
+	budget := request.ReadOnlyFor
+	r := &round{Actor: &Actor{local: local, source: source}, mirror: mirror}
+	u := &catchUp{budget: budget, redirects: request.Redirect}
 	var watch steps.Step
 	watch = func(c *kit.Context, done steps.Done) {
 		m, measure := r.measure(topics)
@@ -218,7 +229,9 @@ func CheckPromotion(local site.Local, source site.Source, topics []*image.Topic,
 			}
 		})
 	}
-	return steps.InOrder(r.maybeSurvey, steps.Now(func(c *kit.Context) error {
+	return steps.InOrder(r.maybeSurvey, func(c *kit.Context, done steps.Done) {
+		r.describeOthers(u.redirects)(c, done)
+	}, steps.Now(func(c *kit.Context) error {
 		r.began = c.Now()
 		return nil
 	}), watch)

@@ -26,6 +26,8 @@
 //	groups     committed offsets, capped at the end of the copy, and start offsets of share groups (groups.go),
 //	           once the copies have the records from before them (held_offsets.go); their configs
 //	promotion  seals and measures the source, and makes topics writable (promotion.go)
+//	redirect   has a source that has handed over all topics send its clients away (redirect.go)
+//	cuts       keeps the newest consistent cut that the copies have reached (cuts.go)
 //	watch      reports or fences a former source that takes records (former_source.go)
 //
 // # Promotion

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
@@ -59,7 +60,7 @@ func (r *round) reportGrowth(c *kit.Context, topic *image.Topic, ends site.Offse
 // those that an operator has asked to fence. A source that is gone is no problem.
 func (r *round) watchFailedOver(c *kit.Context, done steps.Done) {
 	watched := rules.Filter(r.promoted, func(t *image.Topic) bool { return t.Copy.Deadline == 0 })
-	if len(watched) == 0 {
+	if len(watched) == 0 || planted.IgnoreFormerSource {
 		done(c, nil)
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -185,48 +186,33 @@ func translated(committed site.Committed, topic *image.Topic) site.Committed {
 // apply caps each offset at the end of the copy. A consumer would be reset by an offset beyond it, or miss
 // the first records after a failover.
 func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
-	commit, shares := kmsg.NewPtrOffsetCommitRequest(), &kmsg.AlterShareGroupOffsetsRequest{GroupID: change.name}
-	commit.Version, commit.Group = offsetCommitVersion, change.name
-	for place, wanted := range kit.InOrderOf(change.commit, site.Place.Compare) {
-		end, topic := g.ends.Of(place), g.local.Image().Topic(place.Topic)
-		if end.Err != nil {
+	follows := func(place site.Place) bool { // After a failover, the offset may be a consumer's.
+		topic := g.local.Image().Topic(place.Topic)
+		return topic != nil && topic.Copy.Follows() && !topic.Copy.Paused
+	}
+	local := cmp.Or(g.here[change.name], new(site.Group)).Offsets
+	for place, wanted := range kit.InOrderOf(maps.Clone(change.commit), site.Place.Compare) {
+		end := g.ends.Of(place)
+		if delete(change.commit, place); end.Err != nil {
 			g.failure = cmp.Or(g.failure, fmt.Errorf("partition %s of this cluster: %w", place, end.Err))
 			continue
 		}
-		if !planted.UncappedGroupOffsets {
+		if wanted.Epoch = records.MirroredEpoch; !planted.UncappedGroupOffsets {
 			wanted.Offset = min(wanted.Offset, int64(end.At))
 		}
-		local := cmp.Or(g.here[change.name], new(site.Group)).Offsets
-		if now, has := local[place]; topic == nil || !topic.Copy.Follows() ||
-			has && now.Offset == wanted.Offset && now.Metadata == wanted.Metadata {
+		now, has := local[place]
+		if !follows(place) || has && now.Offset == wanted.Offset && now.Metadata == wanted.Metadata {
 			continue
 		}
-		if change.share {
+		if change.commit[place] = wanted; change.share {
 			g.shareStarts[shareStart{change.name, place}] = wanted.Offset
 		}
-		addCommit(commit, shares, place, wanted)
 	}
-	var requests []kmsg.Request
-	if len(commit.Topics) > 0 && change.share {
-		requests = append(requests, shares)
-	} else if len(commit.Topics) > 0 {
-		requests = append(requests, commit)
-	}
-	change.remove = rules.Filter(change.remove, func(place site.Place) bool {
-		topic := g.local.Image().Topic(place.Topic)
-		return topic != nil && topic.Copy.Follows() // After a failover, the offset may be a consumer's.
+	change.remove = rules.Filter(change.remove, follows)
+	sendChange(g.local, change)(c, func(c *kit.Context, err error) {
+		g.failure = cmp.Or(g.failure, err)
+		done(c, nil)
 	})
-	if len(change.remove) > 0 {
-		requests = append(requests, deletionOf(change))
-	}
-	steps.Each(requests, 1, func(c *kit.Context, request kmsg.Request, done steps.Done) {
-		g.local.AskCoordinator(c, change.name, request, func(c *kit.Context, response kmsg.Response, err error) {
-			if err = cmp.Or(err, errorIn(response)); err != nil && !isInUse(err) {
-				g.failure = cmp.Or(g.failure, fmt.Errorf("group %s in this cluster: %w", change.name, err))
-			}
-			done(c, nil)
-		})
-	})(c, done)
 }
 
 func addCommit(commit *kmsg.OffsetCommitRequest, shares *kmsg.AlterShareGroupOffsetsRequest, place site.Place,
@@ -237,8 +223,8 @@ func addCommit(commit *kmsg.OffsetCommitRequest, shares *kmsg.AlterShareGroupOff
 		shares.Topics = append(shares.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: place.Topic})
 	}
 	last, p := len(commit.Topics)-1, kmsg.NewOffsetCommitRequestTopicPartition()
-	p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = place.Partition, wanted.Offset, records.MirroredEpoch,
-		&wanted.Metadata
+	p.Partition, p.Offset = place.Partition, wanted.Offset
+	p.LeaderEpoch, p.Metadata = wanted.Epoch, &wanted.Metadata
 	commit.Topics[last].Partitions = append(commit.Topics[last].Partitions, p)
 	shares.Topics[last].Partitions = append(shares.Topics[last].Partitions,
 		kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: place.Partition, StartOffset: wanted.Offset})

@@ -191,6 +191,11 @@ func (g *groupSync) noteIdle(newest *offsetSnapshot, places []site.Place) {
 			stopped = append(stopped, name) // The mirror cannot copy this topic at all.
 		}
 	}
+	for _, topic := range image.MirroredTopics(g.local.Image(), g.mirror.Name) {
+		if topic.Copy.Is(image.Drilling) {
+			stopped = append(stopped, topic.Name)
+		}
+	}
 	if g.idle, g.hasNamedStopped = counted, len(stopped) > 0; g.hasNamedStopped {
 		g.notes = append(g.notes, "Offsets do not wait for these stopped partitions, so groups that write them "+
 			"may be ahead of their output: "+api.Few(stopped)+".")

@@ -39,6 +39,7 @@ func (r *round) promote(c *kit.Context, done steps.Done) {
 	m, measure := r.measure(r.promoting)
 	steps.InOrder(
 		measure,
+		r.describeOthers(slices.ContainsFunc(r.promoting, func(t *image.Topic) bool { return t.Copy.Redirects })),
 		func(c *kit.Context, done steps.Done) { r.sealCaughtUp(c, m, done) },
 		func(c *kit.Context, done steps.Done) { r.finishReady(c, m, done) },
 	)(c, func(c *kit.Context, err error) {
@@ -200,7 +201,7 @@ func Release(i *image.Image, mirror *image.Mirror, isReleased func(*image.Topic)
 	selection, topics, follows := api.SelectionOf(mirror), image.MirroredTopics(i, mirror.Name), lacks
 	for _, topic := range topics {
 		if !isReleased(topic) {
-			follows = follows || topic.Copy.Follows()
+			follows = follows || topic.Copy.Follows() || topic.Copy.InDrill()
 		} else if selection.Selects(topic.Name) {
 			released = append(released, topic.Name)
 		}

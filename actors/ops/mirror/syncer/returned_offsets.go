@@ -62,6 +62,7 @@ func markingCommits(there, here site.Groups, topics map[string]bool) (commits []
 		commit.Version, commit.Group = offsetCommitVersion, name
 		for place, own := range kit.InOrderOf(group.Offsets, site.Place.Compare) {
 			if _, has := source.Offsets[place]; has && topics[place.Topic] && own.Epoch != records.MirroredEpoch {
+				own.Epoch = records.MirroredEpoch
 				addCommit(commit, unused, place, own)
 			}
 		}

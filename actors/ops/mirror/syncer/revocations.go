@@ -62,6 +62,19 @@ func (r *Revocations) AddACLs(there []rules.ACL) {
 	}
 }
 
+// AddGroupConfigs takes the configs of groups that the other cluster had copied for copies. The mirror then
+// removes those that were deleted there since.
+func (r *Revocations) AddGroupConfigs() {
+	current := r.local.Image()
+	for group := range current.ConfiguredGroups() {
+		for key, value := range current.GroupConfigs(group) {
+			if name := recordName(r.mirror.Name, groupKind, []string{group, key}); r.copied[name] {
+				r.records[name] = digest(value)
+			}
+		}
+	}
+}
+
 // Notes says what is deleted, and what stays although the source lacks it.
 func (r *Revocations) Notes() (notes []string) {
 	few := func(all []string) string { return api.Few(slices.Compact(slices.Sorted(slices.Values(all)))) }

@@ -49,7 +49,7 @@ func newRound(a *Actor, now time.Time, mirror image.Mirror, topics []*image.Topi
 			r.promoted = append(r.promoted, topic)
 		case topic.Copy.Is(image.Promoting):
 			r.promoting, r.following = append(r.promoting, topic), append(r.following, topic)
-		case !topic.Copy.Paused:
+		case topic.Copy.Is(image.Following) && !topic.Copy.Paused:
 			r.following = append(r.following, topic)
 		}
 	}
@@ -66,7 +66,7 @@ func (r *round) run(c *kit.Context, done steps.Done) {
 		for _, part := range parts {
 			r.parts[part] = progress.Outcome{Off: "the mirror has ended"}
 		}
-		steps.InOrder(r.watchPromoted, r.watchFailedOver)(c, done)
+		steps.InOrder(r.redirect, r.syncCuts, r.watchPromoted, r.watchFailedOver)(c, done)
 		return
 	}
 	r.source.Survey(c, nil, r.rounds%rotateEvery == 0, func(c *kit.Context, survey *site.Survey, err error) {
@@ -83,7 +83,8 @@ func (r *round) run(c *kit.Context, done steps.Done) {
 		}
 		steps.InOrder(
 			r.part(api.ACLs, r.syncACLs), r.part(api.Users, r.syncLogins), r.part(api.Topics, r.syncTopics),
-			r.part(api.Groups, r.syncGroups), r.promote, r.exceptPromoted, r.watchPromoted, r.watchFailedOver,
+			r.part(api.Groups, r.syncGroups), r.promote, r.redirect, r.exceptPromoted, r.syncCuts,
+			r.watchPromoted, r.watchFailedOver,
 		)(c, done)
 	})
 }
@@ -143,6 +144,7 @@ func (r *round) record(name string, err error) {
 func (r *round) outcome() progress.Sync {
 	status := progress.Sync{
 		Since: r.status.Since, Parts: r.parts, Topics: r.topics, Problems: r.problems, Notes: r.notes,
+		CutAt: r.cuts.confirmed, Redirected: r.hasRedirected,
 	}
 	if r.survey == nil && !r.onlyWatches() {
 		status.Topics, status.Problems, status.Notes = r.status.Topics, r.status.Problems, r.status.Notes

@@ -84,6 +84,8 @@ func CheckSource(source *site.Topic, cluster string) error {
 	switch {
 	case source.ConfigsErr != nil:
 		return fmt.Errorf("the source does not tell its configs: %w", source.ConfigsErr)
+	case source.Copy.InDrill() && source.Copy.Cluster == cluster:
+		return errDrilled
 	case source.Copy.Follows() && source.Copy.Cluster == cluster:
 		return ErrFollowsThisCluster
 	case source.Copy.Is(image.Importing) || source.Configs.Effective[kafkaconfig.RestorePending] != "":
@@ -95,6 +97,9 @@ func CheckSource(source *site.Topic, cluster string) error {
 // ErrFollowsThisCluster refuses to mirror a topic in both directions.
 var ErrFollowsThisCluster = errors.New("the source's topic is itself a mirror of this cluster; promote it " +
 	"there first, or leave it out with --except")
+
+// errDrilled is ErrFollowsThisCluster for a topic in a drill.
+var errDrilled = fmt.Errorf("it is in a drill there, which mirror discard ends: %w", ErrFollowsThisCluster)
 
 // ErrNoCopy refuses a topic of this cluster that has the name of one in the source.
 var ErrNoCopy = errors.New("this cluster has another topic of that name; delete it, leave it out with " +

@@ -23,9 +23,12 @@ const (
 	endpointControllers = 2
 )
 
-// DescribeCluster handles DescribeCluster requests.
+// DescribeCluster handles DescribeCluster requests. It returns nil for those that TakeCut handles.
 func DescribeCluster(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeClusterRequest)
+	if admintag.CutTag.IsIn(&body.UnknownTags) {
+		return nil
+	}
 	response := kmsg.NewPtrDescribeClusterResponse()
 	if err := checkEndpointType(body); err != nil {
 		response.ErrorCode, response.ErrorMessage = int16(err.Code), &err.Message

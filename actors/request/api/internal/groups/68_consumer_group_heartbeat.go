@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/consumer"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/request"
@@ -28,7 +29,7 @@ func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol
 		if body.Group == "" {
 			return consumer.Refused(protocol.Errorf(one.Code, "GroupId can't be empty."))
 		}
-		return consumer.Refused(&protocol.Error{Code: one.Code})
+		return consumer.Refused(&protocol.Error{Code: rejoinsAfterSwitch(env, one.Code, body.MemberEpoch)})
 	}
 	task := common.NewMemberTask(env, client, body.Group, body, timeout, respond)
 	switch {
@@ -43,6 +44,16 @@ func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol
 		}
 	}
 	return task
+}
+
+// rejoinsAfterSwitch returns the code for a heartbeat. A member that comes from the source of a mirror finds
+// no group here unless that had committed offsets. GROUP_ID_NOT_FOUND would end the consumer, whereas an
+// unknown member joins again.
+func rejoinsAfterSwitch(env *request.Env, code protocol.Code, memberEpoch int32) protocol.Code {
+	if code == protocol.GroupIDNotFound && memberEpoch > 0 && len(image.StoredMirrors(env.Image())) > 0 {
+		return protocol.UnknownMemberID
+	}
+	return code
 }
 
 // consumerGroupsEnabled reports whether the cluster has enabled the consumer group protocol (KIP-848).

@@ -37,6 +37,9 @@ func (a *alteration) restrictCopy(env *request.Env, client request.Client) error
 	if code := env.Refusal(client, acl.ClusterAction, acl.Cluster); code != protocol.None {
 		return protocol.Errorf(code, "Changing %s takes ClusterAction on the cluster.", image.CopyConfig)
 	}
+	if topic.Copy.InDrill() {
+		return protocol.Errorf(protocol.PolicyViolation, "Topic %s is in a drill; run mirror discard.", a.name)
+	}
 	if topic.Copy.Follows() {
 		return protocol.Errorf(protocol.PolicyViolation, "Topic %s follows the mirror %s; promote it first.",
 			a.name, now.Mirror)
@@ -61,6 +64,7 @@ func (a *alteration) restrictCopy(env *request.Env, client request.Client) error
 	}
 	a.changes[at] = controller.SetCopy(a.name, image.Copy{
 		Phase: wanted.Phase, Version: now.Version, Cluster: wanted.Cluster, Attempt: wanted.Attempt,
+		Redirects: wanted.Redirects,
 	}).Changes[0]
 	return nil
 }

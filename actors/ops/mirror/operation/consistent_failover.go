@@ -1,0 +1,196 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request/cuts"
+)
+
+// A consistent failover takes the topics and the groups back to the stored cut, and then fails over as usual,
+// which aborts the transactions that were open there. The caller saves what is cut between two requests:
+//
+//	api.Freeze    stops the copying, and says where the logs end
+//	api.Failover  sets the offsets, truncates the logs, and makes the topics writable
+//
+// Each may be repeated. mirror resume, or a failover that is not consistent, gives the work up.
+
+// returnToCut is the work on the topics that still follow.
+type returnToCut struct {
+	*change
+	cut         *cuts.Cut
+	truncations truncations
+	rewind      syncer.Rewind
+}
+
+// newReturnToCut returns nil if the topics are consistent as they are.
+func (w *change) newReturnToCut() (*returnToCut, error) {
+	topics := rules.Filter(w.topics, func(t *image.Topic) bool {
+		return t.Copy.Follows() && t.Name != image.SchemasTopic // More schemas than records do no harm.
+	})
+	cut, err := cuts.Decode(image.MirroredAccess(w.local.Image())[cuts.Key(w.mirror.Name)])
+	switch {
+	case len(topics) == 0:
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("the cut cannot be read: %w", err)
+	case cut == nil && !w.mirror.Cuts:
+		return nil, errors.New("the mirror was added without --cuts")
+	case cut == nil:
+		return nil, errors.New("the mirror has none yet, and mirror status says why")
+	}
+	r := &returnToCut{change: w, cut: cut}
+	for _, topic := range topics {
+		if id := cut.Topics[topic.Name].ID; id != "" && id != topic.ID.String() {
+			return nil, fmt.Errorf("topic %s has been copied again since the last one", topic.Name)
+		}
+		t := &truncation{Actor: w.Actor, topic: topic}
+		for index := range int32(len(topic.Partitions)) {
+			p, _ := cut.Of(topic.Name, index)
+			t.requests = append(t.requests, partition.TruncationRequest{End: p.End, Open: p.Open})
+		}
+		r.truncations = append(r.truncations, t)
+	}
+	r.rewind = syncer.Rewind{Ends: r.truncations.requestedEnds(), Groups: cut.Groups, Keeps: syncer.IsOwn}
+	return r, nil
+}
+
+// consistently returns the step that takes the topics back to the cut as far as the request asks for, and
+// then runs another step if they are there.
+func (w *change) consistently(then steps.Step) steps.Step {
+	explain := func(step steps.Step) steps.Step {
+		return func(c *kit.Context, done steps.Done) {
+			step(c, func(c *kit.Context, err error) { done(c, errNoCut(err)) })
+		}
+	}
+	r, err := w.newReturnToCut()
+	switch {
+	case err != nil:
+		return steps.Now(func(*kit.Context) error { return errNoCut(err) })
+	case r == nil:
+		return then
+	case r.cut.Plain:
+		return steps.InOrder(explain(r.checkLogs), then)
+	}
+	plan := steps.InOrder(r.checkLogs, r.truncations.planExactly(), steps.Now(r.describe))
+	check := steps.InOrder(explain(plan), r.rewind.Check(w.local), steps.Now(r.checkBusy))
+	switch request := &w.request; {
+	case request.DryRun:
+		return check
+	case request.Action == api.Freeze:
+		return steps.InOrder(check, r.freezeAll, check)
+	case (!request.Drill || request.CutAt != 0) && request.CutAt != r.cut.At:
+		return steps.Now(func(*kit.Context) error {
+			return errors.New("the mirror has another cut by now; repeat the command")
+		})
+	}
+	// The groups go back first, so that an interruption leaves none of them ahead of its output.
+	rewind := steps.InOrder(r.rewind.Apply(w.local, false), steps.Now(r.checkBusy))
+	return steps.InOrder(check, r.freezeAll, check, rewind, r.truncations.each((*truncation).apply), rewind,
+		then)
+}
+
+func errNoCut(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("there is no consistent cut to go back to: %w. Without --consistent, the topics are "+
+		"opened as they are", err)
+}
+
+// checkLogs is the step that fails if the logs lack something of the cut, or have transactions without one.
+func (r *returnToCut) checkLogs(c *kit.Context, done steps.Done) {
+	topics, ends := r.truncations.topics(), site.Offsets{}
+	var fault error
+	steps.InOrder(repeat(r.local.Measure(site.PlacesOf(topics...), ends), func(bool) error {
+		for _, topic := range topics {
+			for _, place := range site.PlacesOf(topic) {
+				switch here := ends.Of(place); {
+				case here.Err != nil || here.Copy == nil:
+					return fmt.Errorf("%s: %w", place, here.Err)
+				case r.cut.Plain && here.Copy.State.Transactional:
+					fault = errors.New("the source has begun to use transactions only just now")
+				case here.Copy.HasLastingHole(topic.Copy, place.Partition):
+					fault = fmt.Errorf("%s: %s", place, here.Copy.Hole(topic.Copy, place.Partition))
+				}
+			}
+		}
+		return nil
+	}), steps.Now(func(*kit.Context) error {
+		if fault != nil {
+			return fault
+		}
+		return syncer.CheckInput(r.cut, ends)
+	}))(c, done)
+}
+
+// freezeAll is the step that stops the copying. The share groups go back before their partitions are frozen.
+func (r *returnToCut) freezeAll(c *kit.Context, done steps.Done) {
+	open := rules.Filter(r.truncations.topics(), func(t *image.Topic) bool { return !t.Copy.Frozen })
+	if len(open) == 0 {
+		done(c, nil)
+		return
+	}
+	pause := r.local.ChangeCopies(open, func(_ *image.Topic, state *image.Copy) bool {
+		if state.Phase == image.Promoting {
+			state.GivenUp = "a failover has ended it"
+		}
+		follows := state.Follows()
+		state.Phase, state.Paused, state.Deadline, state.ReadOnlyMillis = image.Following, true, 0, 0
+		return follows
+	})
+	shares := syncer.Rewind{Ends: endsOf(r.rewind.Ends, open), Groups: r.cut.Groups, Keeps: syncer.IsOwn}
+	steps.InOrder(pause, shares.Apply(r.local, true), r.freeze(open, func(state *image.Copy) {
+		state.CutAt, state.Discards = r.cut.At, false
+		state.Frozen = state.Follows() // Another failover may have come first.
+	}), steps.Now(func(*kit.Context) error {
+		for _, topic := range r.truncations.topics() {
+			now := r.local.Image().TopicByID(topic.ID)
+			if now == nil || !now.Copy.IsFrozen() || now.Copy.CutAt != r.cut.At {
+				return fmt.Errorf("topic %s has changed meanwhile; run mirror resume, and repeat the command", topic.Name)
+			}
+		}
+		return nil
+	}))(c, done)
+}
+
+// describe puts the plan into the response.
+func (r *returnToCut) describe(*kit.Context) error {
+	r.changed.Cut = &api.Cut{At: time.UnixMilli(r.cut.At).UTC()}
+	for _, t := range r.truncations {
+		topic := api.CutTopic{Name: t.topic.Name, ID: t.topic.ID.String(), Ends: t.logEnds}
+		for index := range t.requests {
+			p, _ := r.cut.Of(t.topic.Name, int32(index))
+			topic.Forks = append(topic.Forks, partition.Fork{
+				Offset: p.End, SourceEnd: -1, Stable: p.Stable(), Aborted: p.Open, AbortedCount: len(p.Open),
+			})
+		}
+		r.changed.Cut.Topics = append(r.changed.Cut.Topics, topic)
+	}
+	return nil
+}
+
+// checkBusy fails while a group of the source has members here, which keep it from going back.
+func (r *returnToCut) checkBusy(*kit.Context) error {
+	if busy := rules.Filter(r.rewind.Busy, func(name string) bool {
+		return slices.ContainsFunc(r.cut.Groups, func(group cuts.Group) bool { return string(group.Name) == name })
+	}); len(busy) > 0 {
+		return fmt.Errorf("these groups have members here, and cannot go back to the cut; stop them first: %s",
+			api.Few(busy))
+	}
+	if len(r.rewind.Busy) > 0 {
+		r.changed.Notes = []string{"These groups have members here, and do not go back to the cut: " +
+			api.Few(r.rewind.Busy) + "."}
+	}
+	return nil
+}

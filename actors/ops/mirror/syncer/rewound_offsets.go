@@ -1,0 +1,211 @@
+package syncer
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/actors/request/cuts"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Invariant: when partitions go back, so do the groups. A group that stayed beyond the new end would skip the
+// records that get those offsets next. One that stayed ahead of a cut would skip the input of output that the
+// cut has removed.
+
+// rewindAttempts, with rewindPause between them, outlast the election of a coordinator.
+const (
+	rewindAttempts = 40
+	rewindPause    = 250 * time.Millisecond
+)
+
+// Rewind takes the groups of this cluster back with some of its partitions.
+type Rewind struct {
+	Ends map[site.Place]protocol.Offset
+	// Groups have the offsets that become copied ones. Those that are Own are not among them.
+	Groups []cuts.Group
+	// Keeps reports whether an offset that Groups lacks stays, at most at the end. Otherwise it is deleted.
+	Keeps func(group string, place site.Place, committed site.Committed) bool
+	// Inputs has offsets in topics that do not go back. They replace only those that consumers of this cluster
+	// have committed since.
+	Inputs []cuts.Group
+
+	// Busy are the groups with members that should have changed. Check and Apply set it.
+	Busy []string
+}
+
+// IsOwn is a Rewind.Keeps for the offsets that consumers of this cluster have committed.
+func IsOwn(_ string, _ site.Place, committed site.Committed) bool {
+	return committed.Epoch != records.MirroredEpoch
+}
+
+// plan returns the changes that the consumer groups still need, or else those of the share groups. A group
+// with members takes none.
+func (w *Rewind) plan(here site.Groups, shares bool) (changes []groupChange) {
+	wanted := map[string]map[site.Place]site.Committed{}
+	for _, group := range w.Groups {
+		name := string(group.Name)
+		for _, at := range group.Offsets {
+			place := site.Place{Topic: at.Topic, Partition: at.Partition}
+			if end, isMeant := w.Ends[place]; isMeant && !at.Own {
+				if here[name] = cmp.Or(here[name], &site.Group{Name: name, Share: group.Share}); wanted[name] == nil {
+					wanted[name] = map[site.Place]site.Committed{}
+				}
+				wanted[name][place] = site.Committed{
+					Offset: min(at.Offset, int64(end)), Epoch: records.MirroredEpoch, Metadata: string(at.Metadata),
+				}
+			}
+		}
+	}
+	w.addInputs(here, wanted)
+	w.Busy = nil
+	for name, group := range kit.InOrder(here) {
+		change := w.compare(group, wanted[name])
+		switch {
+		case len(change.commit)+len(change.remove) == 0 || planted.KeepOffsetsAfterCut:
+		case group.HasMembers:
+			w.Busy = append(w.Busy, name)
+		case group.Share == shares:
+			changes = append(changes, change)
+		}
+	}
+	return changes
+}
+
+func (w *Rewind) addInputs(here site.Groups, wanted map[string]map[site.Place]site.Committed) {
+	for _, group := range w.Inputs {
+		name := string(group.Name)
+		for _, at := range group.Offsets {
+			place := site.Place{Topic: at.Topic, Partition: at.Partition}
+			now, has := cmp.Or(here[name], new(site.Group)).Offsets[place]
+			if _, goesBack := w.Ends[place]; has && !goesBack && !at.Own && !group.Share && IsOwn(name, place, now) {
+				if wanted[name] == nil {
+					wanted[name] = map[site.Place]site.Committed{}
+				}
+				wanted[name][place] = site.Committed{
+					Offset: at.Offset, Epoch: records.MirroredEpoch, Metadata: string(at.Metadata),
+				}
+			}
+		}
+	}
+}
+
+func (w *Rewind) compare(group *site.Group, wanted map[site.Place]site.Committed) groupChange {
+	change := groupChange{name: group.Name, share: group.Share, commit: map[site.Place]site.Committed{}}
+	for place, offset := range wanted {
+		now, has := group.Offsets[place]
+		if has && !group.Share && now.Epoch != records.MirroredEpoch && now.Offset > offset.Offset {
+			offset.Epoch = -1 // A coordinator takes no lower offset from a mirror, so this takes two commits.
+		}
+		if group.Share && (!has || now.Offset != offset.Offset) || !group.Share && now != offset {
+			change.commit[place] = offset
+		}
+	}
+	for place, now := range kit.InOrderOf(group.Offsets, site.Place.Compare) {
+		end, isMeant := w.Ends[place]
+		switch _, isWanted := wanted[place]; {
+		case !isMeant || isWanted || group.Share: // A truncation lowers the start offsets of share groups.
+		case !w.Keeps(group.Name, place, now):
+			change.remove = append(change.remove, place)
+		case now.Offset > int64(end):
+			change.commit[place] = site.Committed{Offset: int64(end), Epoch: -1, Metadata: now.Metadata}
+		}
+	}
+	return change
+}
+
+// Check returns the step that only sets Busy.
+func (w *Rewind) Check(local site.Local) steps.Step {
+	here := site.Groups{}
+	return steps.InOrder(local.Groups(here), steps.Now(func(*kit.Context) error {
+		w.plan(here, false)
+		return nil
+	}))
+}
+
+// Apply returns the step after which the consumer groups without members have their offsets, or else the
+// share groups. A frozen partition takes none of the latter, so they come first.
+func (w *Rewind) Apply(local site.Local, shares bool) steps.Step {
+	var attempt func(*kit.Context, int, error, steps.Done)
+	attempt = func(c *kit.Context, left int, refusal error, done steps.Done) {
+		here := site.Groups{}
+		local.Groups(here)(c, func(c *kit.Context, err error) {
+			for name, group := range kit.InOrder(here) {
+				if group.Err != nil {
+					err = cmp.Or(err, fmt.Errorf("group %s: %w", name, group.Err))
+					delete(here, name)
+				}
+			}
+			changes := w.plan(here, shares)
+			if len(changes) > 0 {
+				err = cmp.Or(err, refusal, fmt.Errorf("group %s has not taken its offsets", changes[0].name))
+			}
+			if err == nil || left == 0 {
+				done(c, err)
+				return
+			}
+			steps.Each(changes, site.Parallel, func(c *kit.Context, change groupChange, done steps.Done) {
+				sendChange(local, change)(c, done)
+			})(c, func(c *kit.Context, refusal error) {
+				pause := min(rewindPause, time.Duration(rewindAttempts-left)*rewindPause/8+time.Millisecond)
+				c.After(pause, kafkaclient.Continuation(func(c *kit.Context) { attempt(c, left-1, refusal, done) }))
+			})
+		})
+	}
+	return func(c *kit.Context, done steps.Done) { attempt(c, rewindAttempts, nil, done) }
+}
+
+// sendChange returns the step that commits and deletes the offsets of one group, each with its epoch.
+func sendChange(local site.Local, change groupChange) steps.Step {
+	commit, shares := kmsg.NewPtrOffsetCommitRequest(), &kmsg.AlterShareGroupOffsetsRequest{GroupID: change.name}
+	commit.Version, commit.Group = offsetCommitVersion, change.name
+	for place, wanted := range kit.InOrderOf(change.commit, site.Place.Compare) {
+		addCommit(commit, shares, place, wanted)
+	}
+	var requests []kmsg.Request
+	if len(commit.Topics) > 0 && change.share {
+		requests = append(requests, shares)
+	} else if len(commit.Topics) > 0 {
+		requests = append(requests, commit)
+	}
+	if len(change.remove) > 0 {
+		requests = append(requests, deletionOf(change))
+	}
+	return steps.Each(requests, 1, func(c *kit.Context, request kmsg.Request, done steps.Done) {
+		local.AskCoordinator(c, change.name, request, func(c *kit.Context, response kmsg.Response, err error) {
+			if err = cmp.Or(err, errorIn(response)); err != nil && !isInUse(err) {
+				done(c, fmt.Errorf("group %s in this cluster: %w", change.name, err))
+				return
+			}
+			done(c, nil)
+		})
+	})
+}
+
+// OffsetsOf returns the offsets that the groups of this cluster have in some topics.
+func OffsetsOf(groups site.Groups, isMeant func(topic string) bool) (all []cuts.Group) {
+	for name, group := range kit.InOrder(groups) {
+		kept := cuts.Group{Name: []byte(name), Share: group.Share}
+		for place, committed := range kit.InOrderOf(group.Offsets, site.Place.Compare) {
+			if isMeant(place.Topic) {
+				kept.Offsets = append(kept.Offsets, cuts.Offset{
+					Topic: place.Topic, Partition: place.Partition, Offset: committed.Offset,
+					Metadata: []byte(committed.Metadata),
+					Own:      group.Share && group.HasMembers || !group.Share && IsOwn(name, place, committed),
+				})
+			}
+		}
+		if len(kept.Offsets) > 0 {
+			all = append(all, kept)
+		}
+	}
+	return all
+}
