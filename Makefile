@@ -109,8 +109,9 @@ model: ## check the rules for salvaged replicas with spin, and with 1,000 seeds 
 	go test -count=1 ./raftactor/group -run '^TestSalvagesLoseOnlyWhatIsReported$$' -salvage-seeds 1000
 	go test -count=1 -timeout 1h ./tests/seeded/sim -run '^TestSalvageSeeds$$' -seeds 1000
 
-mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 1,000 seeds
-	@$(RUNNER) test mirror-seeds $(LOW_PRIORITY) -run '^TestMirrorSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
+mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 2 x 1,000 seeds
+	@$(RUNNER) test mirror-seeds -tags synctests $(LOW_PRIORITY) -run '^Test(MirrorSeeds|Standby)$$' -seeds 1000 -- \
+	  $(call among,./tests/seeded/sim ./tests/seeded/restore)
 
 mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
 	@GOGC=400 CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests $(LOW_PRIORITY) -- $(call among,./examples/mistakes)

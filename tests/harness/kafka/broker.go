@@ -25,11 +25,17 @@ type Broker struct {
 // Listener is a second listener of a broker, which clients reach through a proxy.
 type Listener struct{ Bound, Advertised string }
 
+// Classes returns the class path of the broker, which has the Java client too.
+func Classes(t testing.TB) string {
+	t.Helper()
+	return ClassPath(t, filepath.Join(bench, "pom.xml"))
+}
+
 // Start starts a broker that is its own controller, and returns when it answers. Its cleaner looks for work
 // all the time. The settings are lines of server.properties, and replace the usual ones. second may be nil.
 func Start(t testing.TB, second *Listener, settings ...string) *Broker {
 	t.Helper()
-	b := &Broker{Address: FreeAddress(t), Classes: ClassPath(t, filepath.Join(bench, "pom.xml"))}
+	b := &Broker{Address: FreeAddress(t), Classes: Classes(t)}
 	controller := FreeAddress(t)
 	bound := fmt.Sprintf("PLAINTEXT://%s,CONTROLLER://%s", b.Address, controller)
 	advertised := bound

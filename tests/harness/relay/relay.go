@@ -24,6 +24,7 @@ type Relay struct {
 	t     testing.TB
 	delay atomic.Int64 // of each direction
 	open  atomic.Int64
+	bytes atomic.Int64
 	stop  func() // nil while it refuses connections
 }
 
@@ -79,6 +80,9 @@ func (r *Relay) SetRoundTrip(roundTrip time.Duration) { r.delay.Store(int64(roun
 // Connections returns how many connections are open.
 func (r *Relay) Connections() int { return int(r.open.Load()) }
 
+// Bytes returns how many bytes have passed in both directions.
+func (r *Relay) Bytes() int64 { return r.bytes.Load() }
+
 // forward ends at the first error of either side. The other side sees a closed connection then.
 func (r *Relay) forward(parent context.Context, client net.Conn, target string) {
 	defer client.Close()
@@ -114,6 +118,7 @@ func (r *Relay) pass(to, from net.Conn, end func()) {
 			if err != nil {
 				return
 			}
+			r.bytes.Add(int64(size))
 			chunks <- chunk{buffer, size, time.Now().Add(time.Duration(r.delay.Load()))}
 		}
 	}()

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/chronik-go/chronik/tests/harness/kafka"
 	"github.com/chronik-go/chronik/tests/harness/lab"
@@ -34,21 +34,34 @@ func groupsOf(client string) []string { return []string{client + "-classic", cli
 
 // client is a running client, with all that it has printed.
 type client struct {
-	name  string
-	input io.Closer
+	name   string
+	topics []string // that its groups read
+	input  io.Closer
 
 	mu      sync.Mutex
 	seen    map[string]map[position]string // the values, by group or producer
 	again   map[string]int                 // how many records a group has read once more
+	ends    map[progress]int64
+	lastAck time.Time
 	flushed bool
 	failure error // the first one
 }
 
-// startClients starts the three clients. They run until the test ends.
-func startClients(t *testing.T, bootstrap, classes string) (all []*client) {
+// progress names how far a group or the producer has got in a partition.
+type progress struct {
+	who string
+	place
+}
+
+// startClients starts the three clients. They run until the test ends. Without topics, each reads only its own.
+func startClients(t *testing.T, bootstrap, classes string, rate int, topics ...string) (all []*client) {
 	t.Helper()
 	for _, name := range clientNames {
-		arguments := append([]string{bootstrap, name}, consumed...)
+		read := topics
+		if len(read) == 0 {
+			read = []string{name}
+		}
+		arguments := append([]string{bootstrap, name, fmt.Sprint(rate)}, read...)
 		command := exec.Command(os.Args[0], arguments...)
 		switch name {
 		case "java":
@@ -58,12 +71,12 @@ func startClients(t *testing.T, bootstrap, classes string) (all []*client) {
 		default:
 			command.Env = append(os.Environ(), franzVariable+"=1")
 		}
-		all = append(all, startClient(t, name, command))
+		all = append(all, startClient(t, name, read, command))
 	}
 	return all
 }
 
-func startClient(t *testing.T, name string, command *exec.Cmd) *client {
+func startClient(t *testing.T, name string, topics []string, command *exec.Cmd) *client {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.ArtifactDir(), name+".log"))
 	input, err2 := command.StdinPipe()
@@ -76,7 +89,8 @@ func startClient(t *testing.T, name string, command *exec.Cmd) *client {
 	if err := command.Start(); err != nil {
 		t.Fatal(err)
 	}
-	c := &client{name: name, input: input, seen: map[string]map[position]string{}, again: map[string]int{}}
+	c := &client{name: name, topics: topics, input: input, seen: map[string]map[position]string{}, again: map[string]int{}}
+	c.ends = map[progress]int64{}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -109,6 +123,9 @@ func (c *client) note(line string) {
 		c.failure = cmp.Or(c.failure, errors.New(line))
 		return
 	}
+	if who == producer {
+		c.lastAck = time.Now()
+	}
 	if c.seen[who] == nil {
 		c.seen[who] = map[position]string{}
 	}
@@ -118,6 +135,7 @@ func (c *client) note(line string) {
 		c.again[who]++
 	}
 	c.seen[who][at] = value
+	c.ends[progress{who, at.place}] = max(c.ends[progress{who, at.place}], at.offset+1)
 }
 
 // await returns when check passes for the client, and fails the test if the client does.
@@ -136,20 +154,19 @@ func awaitProgress(t *testing.T, clients []*client, ends map[place]int64) {
 	t.Helper()
 	for _, c := range clients {
 		for _, who := range append(groupsOf(c.name), producer) {
-			c.await(t, "progress of "+who, func() error {
-				beyond := map[int32]bool{}
-				for at := range c.seen[who] {
-					if at.topic == c.name && at.offset >= ends[at.place] {
-						beyond[at.partition] = true
-					}
-				}
-				if len(beyond) < partitions {
-					return fmt.Errorf("it has new records only in the partitions %v", slices.Sorted(maps.Keys(beyond)))
-				}
-				return nil
-			})
+			c.await(t, "progress of "+who, func() error { return c.isBeyond(who, ends) })
 		}
 	}
+}
+
+// isBeyond is the check of awaitProgress for one group or the producer. The caller holds the mutex.
+func (c *client) isBeyond(who string, ends map[place]int64) error {
+	for at, end := range ends {
+		if at.topic == c.name && c.ends[progress{who, at}] <= end {
+			return fmt.Errorf("it has no new record in partition %d", at.partition)
+		}
+	}
+	return nil
 }
 
 // flush stops the producer, and returns when all of its records are acknowledged.
@@ -171,7 +188,7 @@ func (c *client) check(t *testing.T, log map[position]record) {
 	t.Helper()
 	values, stored := map[position]string{}, 0
 	for at, r := range log {
-		if slices.Contains(consumed, at.topic) {
+		if slices.Contains(c.topics, at.topic) {
 			values[at] = r.value
 		}
 		if at.topic == c.name {

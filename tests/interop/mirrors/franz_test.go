@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,7 +16,7 @@ import (
 const franzVariable = "CHRONIK_MIRRORS_FRANZ"
 
 // runFranz never returns.
-func runFranz(bootstrap, name string, topics []string) {
+func runFranz(bootstrap, name, rate string, topics []string) {
 	go consumeWithFranz(bootstrap, name+"-classic", topics)
 	go consumeWithFranz(bootstrap, name+"-consumer", topics, kgo.ServerSideBalancer())
 	producer := newFranz(bootstrap, "producer", kgo.DefaultProduceTopic(name))
@@ -24,7 +25,11 @@ func runFranz(bootstrap, name string, topics []string) {
 		_, _ = io.Copy(io.Discard, os.Stdin) // An error ends the input too.
 		stop()
 	}()
-	for i := 0; ctx.Err() == nil; i++ {
+	perSecond, err := strconv.Atoi(rate)
+	if err != nil {
+		panic(err)
+	}
+	for i, began := 0, time.Now(); ctx.Err() == nil; i++ {
 		value := fmt.Sprint(name, "-", i)
 		producer.Produce(context.Background(), kgo.KeyStringRecord(value, value), func(r *kgo.Record, err error) {
 			if err != nil {
@@ -33,7 +38,9 @@ func runFranz(bootstrap, name string, topics []string) {
 			}
 			fmt.Println("acked producer", r.Topic, r.Partition, r.Offset, value)
 		})
-		time.Sleep(20 * time.Millisecond)
+		if time.Since(began) < time.Duration(i)*time.Second/time.Duration(perSecond) {
+			time.Sleep(20 * time.Millisecond)
+		}
 	}
 	_ = producer.Flush(context.Background()) // fails only with its context
 	fmt.Println("flushed")

@@ -24,7 +24,7 @@ var (
 
 func TestMain(m *testing.M) {
 	if os.Getenv(franzVariable) != "" {
-		runFranz(os.Args[1], os.Args[2], os.Args[3:])
+		runFranz(os.Args[1], os.Args[2], os.Args[3], os.Args[4:])
 	}
 	if python == "" {
 		fmt.Println("make mirrors runs these tests, which need Java, Maven and confluent-kafka for Python")

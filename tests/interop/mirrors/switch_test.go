@@ -52,8 +52,8 @@ func (r route) run(t *testing.T) {
 	for _, group := range groups {
 		source.commit(group, 0, consumed...)
 	}
-	clients := startClients(t, bootstrap.Address, broker.Classes)
-	awaitProgress(t, clients, nil)
+	clients := startClients(t, bootstrap.Address, broker.Classes, 50, consumed...)
+	awaitProgress(t, clients, source.ends(clientNames...))
 
 	p := follow(source, 3)
 	p.checkReadOnly()

@@ -37,6 +37,7 @@ func TestMirrorRunbook(t *testing.T) {
 		run     func(steps []step)
 	}{
 		{"Give the standby access", s.followAll}, {"Add a mirror", s.add}, {"Read the status", s.verify},
+		{"Rehearse", s.rehearse},
 		{"Switch as planned", s.promote}, {"Reverse the direction", s.reverse}, {"Fail over", s.failOver},
 		{"A partition has stopped", s.copyAgain}, {"Pause, limit or remove a mirror", s.remove},
 	}
@@ -99,6 +100,15 @@ func (s *sites) add(steps []step) {
 
 func (s *sites) verify(steps []step) {
 	s.followAll(steps)
+	s.expect(west, s.records(east))
+	s.refuses(west, "read-only mirror")
+}
+
+func (s *sites) rehearse(steps []step) {
+	s.followAll(steps[:1])
+	s.produce(west, 5)
+	s.produce(east, 5)
+	s.followAll(steps[1:])
 	s.expect(west, s.records(east))
 	s.refuses(west, "read-only mirror")
 }

@@ -30,7 +30,9 @@ type clusterState struct {
 	schemas map[int][]string
 }
 
-func (s *site) readState() *clusterState {
+func (s *site) readState() *clusterState { return s.readPartitions(s.bank.partitions(bankTopics...)) }
+
+func (s *site) readPartitions(partitions []topicPartition) *clusterState {
 	ctx, cancel := context.WithTimeout(s.ctx, transactionTimeout/2) // No transaction may be left to time out.
 	defer cancel()
 	b, reader := s.bank, newRawClient(s.client)
@@ -39,7 +41,7 @@ func (s *site) readState() *clusterState {
 		has: map[*entry]bool{}, visible: map[*write]bool{}, offsets: map[string]map[topicPartition]int64{},
 	}
 	time.Sleep(propagation)
-	for _, p := range b.partitions(bankTopics...) {
+	for _, p := range partitions {
 		records, err := reader.readAll(ctx, p)
 		must(err)
 		for _, r := range records {
@@ -195,8 +197,17 @@ func (c *clusterState) auditStage(s stage) {
 				s.to, output, input, c.offsets[s.to])
 		}
 	}
+	c.auditSkipped(s)
+}
+
+// auditSkipped checks that a stage has processed each input below its committed offsets.
+func (c *clusterState) auditSkipped(s stage) {
+	processed := map[int64]bool{}
+	for _, output := range c.logs[topicPartition{s.to, 0}] {
+		processed[output.input] = true
+	}
 	for e := range c.has {
-		if e.to.topic == s.from && c.isConsumed(s, e) && times[e] == 0 {
+		if e.to.topic == s.from && c.isConsumed(s, e) && !processed[e.serial] {
 			inconsistentf("the group %s is at %v, and has never processed %s", s.to, c.offsets[s.to], e)
 		}
 	}
@@ -234,11 +245,15 @@ func (c *clusterState) reconcile() {
 			w.state, w.acknowledged = committed, b.tickLocked()
 		}
 	}
-	for _, schema := range b.schemas {
+	c.noteLostSchemas()
+	b.commits = nil
+}
+
+func (c *clusterState) noteLostSchemas() {
+	for _, schema := range c.bank.schemas {
 		if !schema.lost && c.schemas[schema.id] == nil {
 			schema.lost = true
-			b.outcomes["schema lost"]++
+			c.bank.outcomes["schema lost"]++
 		}
 	}
-	b.commits = nil
 }

@@ -41,13 +41,18 @@ type rawClient struct {
 // connect returns a client of whichever cluster is open to the programs.
 func (b *bank) connect(more ...kgo.Opt) *kgo.Client {
 	return newBankClient(func(ctx context.Context, network, address string) (net.Conn, error) {
+		b.awaitOutage(ctx)
 		b.mu.Lock()
 		s, open := b.site, isClosed(b.opened)
 		b.mu.Unlock()
 		if !open {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 		}
-		return s.Dial(ctx, network, address)
+		conn, err := s.dial(ctx, network, address)
+		if err == nil {
+			context.AfterFunc(s.ctx, func() { conn.Close() })
+		}
+		return conn, err
 	}, more...)
 }
 

@@ -16,12 +16,10 @@ import (
 // settling is the time after an outage within which a backup may still fail.
 const settling = 3 * time.Second
 
-// disturb changes the cluster until it is lost, most often just when a backup begins.
-func (s *site) disturb(random *rand.Rand) {
+// disturb causes faults and takes other steps until the cluster is lost, most often just when a backup begins.
+func (s *site) disturb(random *rand.Rand, steps ...func(*rand.Rand) error) {
 	b := s.bank
-	steps := []func(*rand.Rand) error{
-		s.slowBucket, s.slowBucket, s.slowBucket, s.addPartition, s.addPartition, s.addTopic, s.restartNode,
-	}
+	steps = append(steps, s.restartNode)
 	if len(s.Nodes) > 1 {
 		steps = append(steps, s.restartNode, s.isolateNode, s.isolateNode, s.stallLink, s.stallLink)
 		steps = append(steps, slices.Repeat([]func(*rand.Rand) error{s.moveLeader}, 6)...)

@@ -60,8 +60,9 @@ func (b *bank) startPrograms() (finish func()) {
 		_, err := b.site.register(b.random, "last")
 		must(err)
 		found := b.site.readState()
-		found.auditFinished()
-		consumer.mustHaveRead(found)
+		if found.auditFinished(); !b.hasNewTopicIDs {
+			consumer.mustHaveRead(found)
+		}
 	}
 }
 
@@ -79,7 +80,9 @@ func (b *bank) startProgram(name string, transactional bool, work func(*program)
 			p.initAt = b.serving()
 			err := p.initProducer(p.initAt.ctx)
 			if err == nil {
-				b.noteProducerID(p.producerID, name, p.initAt.number)
+				if !b.mirrored { // Two clusters give out the same ids.
+					b.noteProducerID(p.producerID, name, p.initAt.number)
+				}
 				if err = work(p); err == nil {
 					return
 				}

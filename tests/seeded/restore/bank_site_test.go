@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -41,8 +42,8 @@ type site struct {
 // beginsWithThree reports whether the first cluster of a seed has three nodes, and half of its later ones.
 func beginsWithThree(seed uint64) bool { return seed%5 == 3 }
 
-// startSite starts an empty cluster on the bucket.
-func (b *bank) startSite() *site {
+// startSite starts an empty cluster on the bucket. It calls prepare before any node runs.
+func (b *bank) startSite(prepare ...func(*site)) *site {
 	s, nodes := &site{bank: b, number: 1}, 1
 	if beginsWithThree(b.seed) && (b.site == nil || chance(b.random, 50)) {
 		nodes = 3
@@ -66,6 +67,9 @@ func (b *bank) startSite() *site {
 		c.Remote.Lag, c.Remote.Grace = lag, time.Second
 		c.Registry.Bind, c.Topics.AutoCreate = fmt.Sprintf("node-%d:8081", c.NodeID), false
 	})
+	for _, change := range prepare {
+		change(s)
+	}
 	for _, n := range s.Nodes {
 		s.addLatency(n)
 		registry, err := sr.NewClient(sr.URLs("http://"+n.Config.Registry.Bind), sr.HTTPClient(s.HTTPClient()))
@@ -74,9 +78,14 @@ func (b *bank) startSite() *site {
 	}
 	b.locked(func() { b.site = s })
 	must(s.Start())
-	s.client = newBankClient(s.Dial, rawVersions(false))
+	s.client = newBankClient(s.dial, rawVersions(false))
 	s.admin = kadm.NewClient(s.client)
 	return s
+}
+
+func (s *site) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	s.bank.awaitOutage(ctx)
+	return s.Dial(ctx, network, s.resolve(address))
 }
 
 // addLatency gives a node a speed of its own. Without it, all parts of a commit and all parts of a backup would
@@ -130,8 +139,10 @@ func (s *site) createTopic(name string, partitions int32) error {
 	switch {
 	case name == accountsTopic:
 		configs = map[string]*string{
-			cleanupPolicy: new("compact"), "segment.ms": new("200"), "delete.retention.ms": new("100"),
-			"min.cleanable.dirty.ratio": new("0.0"),
+			cleanupPolicy: new("compact"), "segment.ms": new("200"), "min.cleanable.dirty.ratio": new("0.0"),
+		}
+		if !s.bank.mirrored { // A copy must not be behind for longer than this.
+			configs["delete.retention.ms"] = new("100")
 		}
 	case s.bank.tiered[name]:
 		configs = map[string]*string{
@@ -150,7 +161,9 @@ func (s *site) createTopic(name string, partitions int32) error {
 func (s *site) live() {
 	b, saved := s.bank, make(chan struct{})
 	backups := b.spawn(func(random *rand.Rand) { s.takeBackups(random, sync.OnceFunc(func() { close(saved) })) })
-	disturbances := b.spawn(s.disturb)
+	disturbances := b.spawn(func(random *rand.Rand) {
+		s.disturb(random, s.slowBucket, s.slowBucket, s.slowBucket, s.addPartition, s.addPartition, s.addTopic)
+	})
 	select {
 	case <-saved:
 	case <-s.ctx.Done():

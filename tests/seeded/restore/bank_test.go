@@ -24,8 +24,12 @@ var bankOutcomes = []string{
 }
 
 func TestBank(t *testing.T) {
-	runSeeds(t, bankOutcomes, func(t *testing.T, seed uint64) (map[string]int, error) {
-		b, err := playBank(t, seed)
+	runBankSeeds(t, bankOutcomes, (*bank).run)
+}
+
+func runBankSeeds(t *testing.T, outcomes []string, run func(*bank)) {
+	runSeeds(t, outcomes, func(t *testing.T, seed uint64) (map[string]int, error) {
+		b, err := playBank(t, seed, run)
 		if err != nil {
 			err = fmt.Errorf("%w\n%s", err, strings.Join(b.lines, "\n"))
 		}
@@ -35,33 +39,38 @@ func TestBank(t *testing.T) {
 
 // bank is the run of one seed: programs that never stop, on clusters that are lost one after the other.
 type bank struct {
-	ctx     context.Context
-	fail    context.CancelCauseFunc // It ends the run. The first cause is the result.
-	seed    uint64
-	random  *rand.Rand // It belongs to the goroutine that calls run.
-	bucket  vfs.FS
-	tiered  map[string]bool
-	running sync.WaitGroup // It counts all goroutines of the run.
-	closing chan struct{}  // It is closed when the programs are to finish their work.
+	ctx      context.Context
+	fail     context.CancelCauseFunc // It ends the run. The first cause is the result.
+	seed     uint64
+	random   *rand.Rand // It belongs to the goroutine that calls run.
+	bucket   vfs.FS
+	tiered   map[string]bool
+	mirrored bool           // A standby follows the cluster, and nothing is restored.
+	running  sync.WaitGroup // It counts all goroutines of the run.
+	closing  chan struct{}  // It is closed when the programs are to finish their work.
+	limit    *time.Timer    // It ends a run that hangs.
+	standby  *site          // It is nil unless the bank is mirrored.
 	ledger
 
 	// The mutex of the ledger also guards these fields.
-	site      *site            // This is the newest cluster.
-	opened    chan struct{}    // It is closed while that cluster is open to the programs.
-	burst     chan struct{}    // It is closed and replaced to make the programs hurry.
-	backup    chan struct{}    // It is closed and replaced just before a backup begins.
-	announced bool             // A backup will begin soon.
-	layout    map[string]int32 // It has the number of partitions of each topic.
-	lines     []string
-	outcomes  map[string]int
+	site           *site            // This is the newest cluster.
+	opened         chan struct{}    // It is closed while that cluster is open to the programs.
+	burst          chan struct{}    // It is closed and replaced to make the programs hurry.
+	backup         chan struct{}    // It is closed and replaced just before a backup begins.
+	announced      bool             // A backup will begin soon.
+	layout         map[string]int32 // It has the number of partitions of each topic.
+	outageEnd      time.Time
+	hasNewTopicIDs bool // franz-go has then stopped consuming.
+	lines          []string
+	outcomes       map[string]int
 }
 
 var errFinished = errors.New("the run has finished")
 
 // playBank runs a seed in virtual time, and returns the first violation.
-func playBank(t *testing.T, seed uint64) (b *bank, err error) {
+func playBank(t *testing.T, seed uint64, run func(*bank)) (b *bank, err error) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		b = &bank{
 			seed: seed, random: rand.New(rand.NewPCG(seed, 0)), bucket: vfs.NewMem(), outcomes: map[string]int{},
@@ -70,27 +79,33 @@ func playBank(t *testing.T, seed uint64) (b *bank, err error) {
 		}
 		b.ctx, b.fail = context.WithCancelCause(ctx)
 		b.ledger.init()
-		b.fail(catch(b.run))
+		b.limit = time.AfterFunc(patience, func() { b.fail(context.DeadlineExceeded) })
+		b.fail(catch(func() { run(b) }))
 		b.running.Wait()
 		if err = context.Cause(b.ctx); err == errFinished {
 			err = nil
 		}
-		err = errors.Join(err, catch(b.site.destroy))
+		err = errors.Join(err, catch(b.site.destroy), catch(b.standby.destroy))
 		time.Sleep(patience) // Virtual time ends with this function, and goroutines that sleep would never end.
 	})
 	return b, err
 }
 
-func (b *bank) run() {
+// found starts the first cluster, with its topics and a schema.
+func (b *bank) found(prepare ...func(*site)) {
 	b.tiered = map[string]bool{archiveTopic: true}
 	for _, name := range []string{branchTopic, ordersTopic, checkedTopic, settledTopic, copiesTopic} {
 		b.tiered[name] = chance(b.random, 50)
 	}
-	b.startSite().createTopics()
+	b.startSite(prepare...).createTopics()
 	must(persist(b.ctx, func() error {
 		_, err := b.site.register(b.random, "first")
 		return err
 	}))
+}
+
+func (b *bank) run() {
+	b.found()
 	b.open()
 	finish := b.startPrograms()
 	for remaining := choose(b.random, 1, 1, 1, 1, 1, 2); remaining > 0; remaining-- {
@@ -141,6 +156,13 @@ func (b *bank) serving() *site {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.site
+}
+
+// awaitOutage holds up a client during a long outage. Hours of refused connections would take real minutes.
+func (b *bank) awaitOutage(ctx context.Context) {
+	var end time.Time
+	b.locked(func() { end = b.outageEnd })
+	sleep(ctx, time.Until(end))
 }
 
 // hurry makes every program take a few steps without a pause. The programs are idle most of the time.

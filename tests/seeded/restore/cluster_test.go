@@ -36,7 +36,8 @@ const (
 type cluster struct {
 	*testcluster.Cluster
 	ctx    context.Context
-	asked  int32 // Commands go to this node.
+	name   string // The hosts are NAME-1 and so on.
+	asked  int32  // Commands go to this node.
 	client *kgo.Client
 	admin  *kadm.Client
 
@@ -46,7 +47,7 @@ type cluster struct {
 
 // newCluster returns a cluster that is not started yet. It calls disk and configure once for each node.
 func newCluster(ctx context.Context, nodes int, disk func() vfs.FS, configure func(*config.Config)) *cluster {
-	c := &cluster{ctx: ctx, asked: 1, sorter: new(sharedlogtest.Counts)}
+	c := &cluster{ctx: ctx, name: "node", asked: 1, sorter: new(sharedlogtest.Counts)}
 	c.Cluster = testcluster.New(nodes, func(n *testcluster.Node) {
 		s := &n.Config
 		s.Bind.Metrics, s.Storage = n.Hostname+":10001", config.Default().Storage
@@ -102,10 +103,16 @@ func (c *cluster) connect(more ...kgo.Opt) *kgo.Client {
 	return client
 }
 
+// resolve returns the address that the same node has in this cluster, as a name in the DNS would.
+func (c *cluster) resolve(address string) string {
+	_, node, _ := strings.Cut(address, "-")
+	return c.name + "-" + node
+}
+
 // RoundTrip sends a request to the HTTP listener of a node.
 func (c *cluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
-	r.URL.Host += ":10001"
+	r.URL.Host = c.resolve(r.URL.Host) + ":10001"
 	r.Header.Set(admin.APIKeyHeader, apiKey)
 	return c.HTTPClient().Transport.RoundTrip(r)
 }

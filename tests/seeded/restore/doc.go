@@ -32,6 +32,19 @@
 //
 // TestBank takes the flags of TestSeeds, and TestPlanted includes two bugs for it.
 //
+// # The bank with a standby
+//
+// TestStandby runs the same programs on two clusters that mirror each other, of one or three nodes with the
+// same faults. An operator switches as planned, holds drills, moves a group back, and loses either cluster,
+// sometimes for hours. Commands are interrupted and repeated. A lost source comes back with a client.
+//
+//   - After a promotion or a consistent failover, the audits of a restore hold, and the programs go on.
+//   - After any failover, no group has skipped an input.
+//   - No record or offset of a drill outlives its discard.
+//   - A former source that takes records is reported or fenced, and its reverse saves what the bank lacks.
+//
+// make mirror-seeds runs 1,000 seeds, and TestPlanted includes three bugs for it.
+//
 // # Repeating a failure
 //
 // A seed does not fix the order in which goroutines run, so a fault may hit another request in the next run.

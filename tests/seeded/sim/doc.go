@@ -154,6 +154,8 @@
 // mirror-seeds runs 1,000. The standby reaches the source through its listeners (mirror_transport_test.go).
 // An operator adds a mirror and switches there and back twice, each time by promote or by failover at a
 // random moment, and then reverses the mirror. Some promotions are given up or overtaken by a failover.
+// A diverged topic is truncated or deleted, and some turns begin with a drill. TestStandby of package restore
+// has the consistent failover, whose cuts need goroutines.
 // Idempotent and transactional producers write to both clusters all the time, a group commits offsets, log
 // starts move, and one topic is compacted.
 //

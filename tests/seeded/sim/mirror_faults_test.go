@@ -96,7 +96,7 @@ func (s *mirrorSite) maybeCrashAtStep(l *process, message any) {
 func isStep(message any) bool {
 	propose, _ := message.(group.Propose)
 	switch request := propose.Request.(type) {
-	case partition.ApproachCopy:
+	case partition.ApproachCopy, controller.ForceReconfigure:
 		return true
 	case controller.AlterConfig:
 		return request.Broker == image.MirrorBroker ||

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 	"github.com/chronik-go/chronik/tests/harness/txn/history"
 )
@@ -17,6 +18,7 @@ import (
 // observedLog is all that a partition has ever had in one cluster, as read from the disks of its replicas.
 type observedLog struct {
 	topic      image.TopicID // zero while the topic does not exist
+	truncated  wal.GroupID   // the last group that a truncation has ended
 	start, end int64
 	cells      []cell // by offset
 	acks       []ackedRecord
@@ -53,13 +55,26 @@ func (l *observedLog) clone() *observedLog {
 // logOf returns the log of a partition, which begins anew with each topic of that name.
 func (s *mirrorSite) logOf(place history.Place) *observedLog {
 	var id image.TopicID
+	var truncation *image.Truncation
 	if topic := s.image.Topic(place.Topic); topic != nil {
-		id = topic.ID
+		id, truncation = topic.ID, topic.Partitions[place.Partition].Truncation
 	}
 	if log := s.logs[place]; log == nil || log.topic != id {
 		s.logs[place] = &observedLog{topic: id}
 	}
+	if truncation != nil && truncation.Group > s.logs[place].truncated {
+		s.logs[place] = s.logs[place].after(truncation)
+	}
 	return s.logs[place]
+}
+
+// after returns what is left of a log after a truncation. Its acknowledged records have to stay.
+func (l *observedLog) after(truncation *image.Truncation) *observedLog {
+	kept, end := l.clone(), int64(truncation.End)
+	kept.truncated, kept.start, kept.end, kept.final = truncation.Group, min(l.start, end), min(l.end, end), 0
+	kept.acks = slices.DeleteFunc(kept.acks, func(ack ackedRecord) bool { return ack.Offset >= end })
+	kept.cells = nil // They are read again, and compared with the source's.
+	return kept
 }
 
 func (s *mirrorSite) noteAck(write history.Write) {
@@ -70,12 +85,13 @@ func (s *mirrorSite) noteAck(write history.Write) {
 // eachReplica calls each for the open replicas of the mirrored partitions.
 func (s *mirrorSite) eachReplica(each func(history.Place, *partition.Replica)) {
 	for _, place := range s.places {
-		name, id := nameOf(place), s.logOf(place).topic
+		name, log := nameOf(place), s.logOf(place)
 		for _, n := range s.nodes {
 			if n.process == nil {
 				continue
 			}
-			if r := n.process.observer.Replica(name); r != nil && r.TopicID == id && r.View() != nil {
+			r := n.process.observer.Replica(name)
+			if r != nil && r.TopicID == log.topic && r.Group > log.truncated && r.View() != nil {
 				each(place, r)
 			}
 		}

@@ -169,6 +169,10 @@ func (p *sitePair) tryAdding(request api.Add) (obstacle string) {
 				}
 			}
 		case topic.State != api.Diverged && topic.State != api.Exists:
+		case topic.Final && topic.State == api.Diverged && topic.Truncates && p.world.options.seed%4 > 0:
+			standby.exposure[returnsByTruncation]++
+			request.Adopt = append(request.Adopt,
+				api.Adoption{Topic: topic.Name, ID: topic.ID, Ends: topic.Ends, Truncate: true, Kept: topic.Kept})
 		case topic.Final:
 			standby.exposure[returnsByCopy]++
 			standby.deleteTopic(topic.Name)
@@ -279,6 +283,19 @@ func (p *sitePair) promote() {
 		}
 		return obstacle
 	})
+}
+
+// drill lets the clients write to the standby for a while, and discards that.
+func (p *sitePair) drill() {
+	s, standby := p.world.scheduler, p.standby
+	p.following = false
+	standby.stepRisk = pick(p.world, 0, 0, 0.05, 0.2)
+	p.insist("the drill has begun", func() string { return standby.change(api.Change{Action: api.Failover, Drill: true}) })
+	p.world.pass(s.between(0, 5*time.Second))
+	p.insist("the drill is discarded", func() string { return standby.change(api.Change{Action: api.Discard}) })
+	p.awaitCopies()
+	p.world.exposure[drills]++
+	p.following, standby.stepRisk = true, 0
 }
 
 func (p *sitePair) failOver() {

@@ -22,19 +22,22 @@ const switches = 4
 
 // The situations that the seeds have to meet.
 const (
-	promotions       = "promotion"
-	promotionsEnded  = "promotion that is given up"
-	failovers        = "failover"
-	abortsAtFork     = "transaction that a failover aborts"
-	returnsInPlace   = "topic that goes on where it ended"
-	returnsByCopy    = "diverged topic that is copied again"
-	divergencesFound = "partition that stops at a lost tail"
-	agesChecked      = "age that is checked"
+	promotions          = "promotion"
+	promotionsEnded     = "promotion that is given up"
+	failovers           = "failover"
+	abortsAtFork        = "transaction that a failover aborts"
+	returnsInPlace      = "topic that goes on where it ended"
+	returnsByCopy       = "diverged topic that is copied again"
+	returnsByTruncation = "diverged topic that is truncated"
+	drills              = "drill that is discarded"
+	divergencesFound    = "partition that stops at a lost tail"
+	agesChecked         = "age that is checked"
 )
 
 // mirrorSituations is like seedsToMeet.
 var mirrorSituations = map[string]int{
-	promotions: 4, failovers: 4, returnsInPlace: 4, returnsByCopy: 4, agesChecked: 4,
+	promotions: 4, failovers: 4, returnsInPlace: 4, returnsByTruncation: 4, agesChecked: 4,
+	returnsByCopy: 40, drills: 40,
 	promotionsEnded: 40, abortsAtFork: 40, divergencesFound: 40,
 }
 
@@ -152,6 +155,8 @@ func runMirror(w *world) {
 		}
 		if s.chance(0.2) {
 			p.loseTail()
+		} else if s.chance(0.2) {
+			p.drill()
 		}
 		w.pass(s.between(0, 10*time.Second>>s.random.IntN(4)))
 		p.switchOver()

@@ -22,28 +22,31 @@ public class Client {
             out.println("failed " + thread.getName() + ": " + error);
         });
         String bootstrap = arguments[0], name = arguments[1];
-        List<String> topics = List.of(arguments).subList(2, arguments.length);
+        List<String> topics = List.of(arguments).subList(3, arguments.length);
         for (String protocol : List.of("classic", "consumer")) {
             String group = name + "-" + protocol;
             new Thread(() -> consume(bootstrap, group, protocol, topics), group).start();
         }
         var stop = new CompletableFuture<Boolean>();
-        new Thread(() -> produce(bootstrap, name, stop), "producer").start();
+        new Thread(() -> produce(bootstrap, name, Long.parseLong(arguments[2]), stop), "producer").start();
         System.in.transferTo(OutputStream.nullOutputStream());
         stop.complete(true);
     }
 
-    static void produce(String bootstrap, String topic, CompletableFuture<Boolean> stop) {
+    static void produce(String bootstrap, String topic, long rate, CompletableFuture<Boolean> stop) {
         // The two timeouts have to outlast the switch, also on a slow machine.
         Map<String, Object> settings = Map.of(
             "bootstrap.servers", bootstrap, "delivery.timeout.ms", 900_000, "max.block.ms", 900_000);
         var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
-        for (int i = 0; !stop.isDone(); i++) {
+        long began = System.nanoTime();
+        for (long i = 0; !stop.isDone(); i++) {
             String value = topic + "-" + i;
             producer.send(new ProducerRecord<>(topic, value, value), (at, error) -> out.println(error != null
                 ? "failed " + value + ": " + error
                 : "acked producer " + topic + " " + at.partition() + " " + at.offset() + " " + value));
-            java.util.concurrent.locks.LockSupport.parkNanos(20_000_000);
+            if (began + i * 1_000_000_000 / rate > System.nanoTime()) {
+                java.util.concurrent.locks.LockSupport.parkNanos(20_000_000);
+            }
         }
         producer.flush();
         out.println("flushed");

@@ -3,10 +3,11 @@ import itertools
 import os
 import sys
 import threading
+import time
 
 from confluent_kafka import Consumer, Producer
 
-bootstrap, name, *topics = sys.argv[1:]
+bootstrap, name, rate, *topics = sys.argv[1:]
 stop = threading.Event()
 
 
@@ -22,13 +23,15 @@ def report(kind, who, error, m):
 
 
 def produce():
-    # The timeout has to outlast the switch, also on a slow machine.
-    producer = Producer({'bootstrap.servers': bootstrap, 'enable.idempotence': True, 'delivery.timeout.ms': 900000})
+    # The timeout and the queue have to outlast the switch, also on a slow machine.
+    producer = Producer({'bootstrap.servers': bootstrap, 'enable.idempotence': True, 'delivery.timeout.ms': 900000,
+                         'queue.buffering.max.messages': 0})
+    began = time.monotonic()
     for i in itertools.count():
         value = '%s-%d' % (name, i)
         producer.produce(name, value, value, on_delivery=lambda error, m: report('acked', 'producer', error, m))
         producer.poll(0)
-        if stop.wait(0.02):
+        if stop.wait(0.02 if began + i / int(rate) > time.monotonic() else 0):
             break
     producer.flush()
     say('flushed')
