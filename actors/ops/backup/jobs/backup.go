@@ -111,7 +111,7 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 		Name: topic.Name, ID: manifest.TopicID(topic.ID), Configs: maps.Clone(topic.Configs),
 		Tiered: kafkaconfig.IsTiered(topic.Configs), Inherited: manifest.Configs{},
 	}
-	kept.Covered = n.covers(i, topic)
+	kept.Covered, kept.CoveredAsTail = n.covers(i, topic), n.coversAsTail(i, topic)
 	kept.SegmentsKept = kept.Tiered && kept.Covered && i.Reads(image.SalvageFormat)
 	kept.FirstTerm = topic.FirstTerm()
 	delete(kept.Configs, kafkaconfig.RemoteRestored)

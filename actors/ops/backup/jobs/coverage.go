@@ -26,6 +26,13 @@ func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
 		takesCuts(i) && kafkaconfig.Uploads(topic.Configs)
 }
 
+// coversAsTail reports whether a topic is covered only because it is tiered.
+func (n *Node) coversAsTail(i *image.Image, topic *image.Topic) bool {
+	_, chosen := kafkaconfig.BackupChoice(topic.Configs)
+	return n.covers(i, topic) && !chosen && n.Topics() != "all" &&
+		!kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact
+}
+
 // TopicCoverage says how recent the records of a topic in the bucket are.
 type TopicCoverage struct {
 	Name         string           `json:"name"`

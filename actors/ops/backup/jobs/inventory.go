@@ -275,8 +275,8 @@ func (v *inventory) mayHaveExpired(gone Range, now time.Time) bool {
 		return retention.RetentionMs >= 0 && now.UnixMilli()-timestamp > retention.RetentionMs
 	}
 	switch uploads := v.was.Uploads; {
-	case v.topic.was.CoveredAsTail && !v.topic.was.SegmentsKept:
-		return true
+	case v.topic.was.CoveredAsTail:
+		return !v.topic.was.SegmentsKept || gone.Start >= min(v.was.End, uploadedEnd(v.was))
 	case uploads == nil || v.topic.was.SegmentsKept && gone.Start < keptOffsets(v.was).End:
 		return false
 	case len(v.segments) == 0:

@@ -81,8 +81,8 @@ type Topic struct {
 	// SegmentsKept says that all nodes keep the segments of a covered topic for as long as this backup. It is
 	// not set by versions whose retention removed them regardless.
 	SegmentsKept bool `json:"segments_kept,omitempty"`
-	// CoveredAsTail is only read. Release 0.4.0 wrote it in the place of Covered for a topic that was covered
-	// because it was tiered, and kept no segments for it. So a new cluster insists on none.
+	// CoveredAsTail says that a topic is covered only because it is tiered. A new cluster then insists on no
+	// segments but those of SegmentsKept. Release 0.4.0 wrote it in the place of Covered.
 	CoveredAsTail bool `json:"tail,omitempty"`
 	// FormerlyTiered says that a topic still had segments in the bucket which it had given up.
 	FormerlyTiered bool `json:"formerly_tiered,omitempty"`
