@@ -33,8 +33,11 @@ type handoverAt struct {
 
 // SendsAway reports whether a request gets no ordinary answer, because its client is to bootstrap again.
 func SendsAway(env *Env, client *Client, key kmsg.Key) bool {
+	if env.handover == nil {
+		return false
+	}
 	current := env.Image()
-	if current.Format() < image.MirrorFormat || env.handover == nil {
+	if current.Format() < image.MirrorFormat {
 		return false
 	}
 	last := env.handover.last.Load()
