@@ -120,7 +120,7 @@ func (a *actor) onStarted(c *kit.Context) {
 	a.token = uint64(c.Now().UnixNano())
 	a.surveys = surveys{
 		lastToken: surveyToken | a.token, repeats: map[localReplica]time.Time{},
-		disputes: map[localReplica]dispute{},
+		disputes: map[localReplica]dispute{}, unanswered: map[localReplica]int{},
 	}
 	for _, s := range a.options.Shards.Working() {
 		if a.options.Peers != nil {

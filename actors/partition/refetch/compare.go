@@ -25,6 +25,10 @@ import (
 // compareEvery is the time between the comparisons of a replica that differs.
 const compareEvery = 5 * time.Second
 
+// maxUnanswered is how often a comparison is repeated that no other replica has answered. After a start the
+// scrub may end before the links are up, and a known difference would be forgotten until the next scrub.
+const maxUnanswered = 24
+
 // repeated is the Bytes of a request whose sender has found a difference.
 const repeated = 1
 
@@ -51,7 +55,8 @@ func (a *actor) listComparisons(c *kit.Context, on *shard.Shard) {
 func (a *actor) compare(c *kit.Context, local localReplica, kind int32) {
 	shared := local.shard.Shared
 	own, origin := shared.Digest(local.group)
-	if own == nil {
+	unanswered := a.surveys.unanswered[local]
+	if delete(a.surveys.unanswered, local); own == nil {
 		return
 	}
 	r := request{versionDigest, origin.TopicID, origin.Partition, protocol.Offset(local.group), kind}
@@ -62,7 +67,12 @@ func (a *actor) compare(c *kit.Context, local localReplica, kind int32) {
 				Int64("first_offset", int64(difference.Base)).Int64("last_offset", int64(difference.Next-1)).
 				Msg("replicas have different records")
 		}
-		if c.Guard(func() { shared.Compared(local.group, own, difference) }); difference != nil {
+		hasAnswered := func(answered answer) bool { return answered.err == nil }
+		again := len(answers) > 0 && !slices.ContainsFunc(answers, hasAnswered) && unanswered < maxUnanswered
+		if again {
+			a.surveys.unanswered[local] = unanswered + 1
+		}
+		if c.Guard(func() { shared.Compared(local.group, own, difference) }); difference != nil || again {
 			a.surveys.repeats[local] = c.Now().Add(compareEvery)
 			a.onFound(c)
 		}

@@ -49,12 +49,13 @@ var errNoAnswer = errors.New("it is down, or has not answered")
 
 // surveys are made one at a time, beside the repairs.
 type surveys struct {
-	current   *survey
-	due       []func(*kit.Context) // Each may begin a survey.
-	lastToken uint64
-	rounds    map[*partitionlog.Doubt]int // see confirmRounds
-	disputes  map[localReplica]dispute
-	repeats   map[localReplica]time.Time // when the next comparison of a digest is due
+	current    *survey
+	due        []func(*kit.Context) // Each may begin a survey.
+	lastToken  uint64
+	rounds     map[*partitionlog.Doubt]int // see confirmRounds
+	disputes   map[localReplica]dispute
+	repeats    map[localReplica]time.Time // when the next comparison of a digest is due
+	unanswered map[localReplica]int       // see maxUnanswered
 }
 
 // tickSurveys ends a survey whose answers are lost, and lists the next ones. It reports whether any log is
@@ -79,7 +80,7 @@ func (a *actor) tickSurveys(c *kit.Context) (hasDoubts bool) {
 		a.listComparisons(c, on)
 	}
 	a.nextSurvey(c)
-	return hasDoubts || s.current != nil
+	return hasDoubts || s.current != nil || len(s.unanswered) > 0
 }
 
 func (a *actor) nextSurvey(c *kit.Context) {
