@@ -11,7 +11,10 @@ const exposedFile = "exposed.txt"
 
 // newlyExposed has the types, such as "actors/quota.Limit", that the next release exposes on purpose. Each of them
 // keeps its package, its name, its fields and its methods for good, so a type of a supported package is better.
-var newlyExposed = []string{}
+var newlyExposed = []string{
+	"actors/metadata/image.OpenTransaction", "actors/metadata/image.Truncation",
+	"actors/metadata/metadatapb.OpenTransaction", "actors/metadata/metadatapb.Truncation",
+}
 
 // Programs can name the types of unsupported packages that the supported API exposes. So each of them keeps its
 // import path and its name, and no further one is exposed by accident.
