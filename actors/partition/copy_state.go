@@ -33,8 +33,6 @@ type CopyState struct {
 	Attempt  uint64 `json:"attempt,omitempty"` // of the promotion that has sealed the partition
 	Failure  string `json:"failure,omitempty"`
 	Frozen   bool   `json:"frozen,omitempty"` // see truncation.go
-	// Transactional says that the partition has copied records of transactions.
-	Transactional bool `json:"transactional,omitempty"`
 
 	// Cluster and Source are the ids of the cluster and the topic that the partition follows or has followed.
 	Cluster string          `json:"cluster,omitempty"`
@@ -181,7 +179,6 @@ func (s *CopyState) took(b batch.Batch) {
 		s.Last = Fingerprint{
 			Base: b.BaseOffset(), Next: b.NextOffset(), Epoch: s.SourceEpoch, CRC: b.CRC(), Count: b.Count(),
 		}
-		s.Transactional = s.Transactional || b.IsTransactional()
 	}
 }
 

@@ -15,10 +15,10 @@ import (
 )
 
 // Cut is a moment at which each transaction of a cluster has all of its commit markers or none.
+// A source that has never had a transaction takes full cuts too: its first one may follow the last cut.
 type Cut struct {
-	At int64 `json:"at,omitempty"` // the standby's time, in Unix milliseconds, at which it asked for the cut
-	// Plain says that the source has never had a transaction. The cut has nothing else then.
-	Plain  bool             `json:"plain,omitempty"`
+	// At is the standby's time, in Unix milliseconds, at which it asked for the cut.
+	At     int64            `json:"at,omitempty"`
 	Topics map[string]Topic `json:"topics,omitempty"`
 	Groups []Group          `json:"groups,omitempty"`
 }

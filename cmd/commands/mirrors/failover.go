@@ -151,7 +151,7 @@ func (w *switching) printAdvice() {
 			cutTimes[topic.CutAt.UnixMilli()] = true
 		}
 	}
-	isCut := len(cutTimes) == 1 && !cutTimes[time.Time{}.UnixMilli()] || w.request.Consistent && w.wasFollowing
+	isCut := len(cutTimes) == 1 && !cutTimes[time.Time{}.UnixMilli()]
 	switch {
 	case len(w.topics) == 0:
 		return

@@ -18,14 +18,13 @@ const writableTimeout = time.Minute
 // switching is a change that makes topics writable.
 type switching struct {
 	*session.Session
-	node         *nodeapi.Client
-	request      api.Change
-	names        []string    // of the topics that are meant
-	topics       []api.Topic // as they were last seen
-	mirror       api.Mirror
-	changed      api.Changed // the last response
-	wasFollowing bool        // All topics followed when the command began.
-	saved        []*strays
+	node    *nodeapi.Client
+	request api.Change
+	names   []string    // of the topics that are meant
+	topics  []api.Topic // as they were last seen
+	mirror  api.Mirror
+	changed api.Changed // the last response
+	saved   []*strays
 }
 
 // beginSwitch checks a request, and finds the state of its topics.
@@ -41,9 +40,7 @@ func beginSwitch(s *session.Session, request api.Change) (*switching, error) {
 		return nil, err
 	}
 	w := &switching{Session: s, node: node, request: request, names: changed.Topics, changed: changed}
-	err = w.await(0, func() bool { return true })
-	w.wasFollowing = len(w.following()) == len(w.topics)
-	return w, err
+	return w, w.await(0, func() bool { return true })
 }
 
 func (w *switching) await(within time.Duration, done func() bool) error {

@@ -132,13 +132,14 @@ func TestWithoutACutAConsistentFailoverChangesNothing(t *testing.T) {
 	})
 }
 
-func TestASourceWithoutTransactionsIsConsistentAsItIs(t *testing.T) {
+func TestASourceWithoutTransactionsGoesBackToItsCutToo(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pair("--cuts")
 		b.awaitCut()
 		a.write("orders", "c")
 		b.expect("orders", "0:a 1:b 2:c")
-		w.must(mentions(b.mirror("failover m --consistent --yes"), "Each transaction is whole or absent"))
+		b.awaitCut()
+		w.must(mentions(b.mirror("failover m --consistent --yes"), "go back to", "Each transaction is whole or absent"))
 		b.expect("orders", "0:a 1:b 2:c")
 	})
 }
@@ -233,5 +234,41 @@ func TestWithoutCutsAPauseHoldsUpNoDeletion(t *testing.T) {
 		b.mirror("pause m credits")
 		a.trim("debits", 2)
 		b.expect("debits", "")
+	})
+}
+
+func TestTheFirstTransactionsOfASourceAreNotSplit(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.start("a", 1), w.start("b", 1)
+		for _, topic := range []string{"debits", "credits"} {
+			a.create(topic, 1)
+			a.write(topic, "plain")
+		}
+		b.follow(a, "--cuts")
+		b.awaitCut()
+		b.mirror("pause m credits")
+		time.Sleep(time.Second)
+		a.transfer("first")
+		a.commit("readers", "debits", 2)
+		b.expect("debits", "0:plain 1:first")
+		b.expectOffset("readers", "debits", "2@-1")
+		a.kill()
+		output := b.mirror("failover m --consistent --yes")
+		w.must(mentions(output, "Each transaction is whole or absent"))
+		b.expect("debits", "0:plain")
+		b.expect("credits", "0:plain")
+		b.expect(savedDebits.FindString(output), "0:first")
+		w.must(same(b.offsetOf("readers", "debits"), "none"))
+	})
+}
+
+func TestAStandbyWithoutTransactionsOfItsOwnGivesNoCut(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.transferred()
+		b.follow(a)
+		c := w.start("c", 1)
+		c.follow(b, "--cuts")
+		w.eventually(func() error { return mentions(c.status().Notes, "is itself a copy at the source") })
+		c.refuses("failover m --consistent --yes", "there is no consistent cut")
 	})
 }

@@ -153,7 +153,7 @@ type Change struct {
 type Changed struct {
 	Topics []string `json:"topics"` // that the change is about
 	Notes  []string `json:"notes,omitempty"`
-	// Cut is what a consistent failover goes back to. It is nil if the topics are consistent as they are.
+	// Cut is what a consistent failover goes back to. It is nil if no topic is left to go back.
 	Cut *Cut `json:"cut,omitempty"`
 	// Discarded counts the offsets that Discard removes.
 	Discarded int64 `json:"discarded,omitempty"`

@@ -33,7 +33,7 @@ type returnToCut struct {
 	rewind      syncer.Rewind
 }
 
-// newReturnToCut returns nil if the topics are consistent as they are.
+// newReturnToCut returns nil if no topic is left to go back.
 func (w *change) newReturnToCut() (*returnToCut, error) {
 	topics := rules.Filter(w.topics, func(t *image.Topic) bool {
 		return t.Copy.Follows() && t.Name != image.SchemasTopic // More schemas than records do no harm.
@@ -46,7 +46,7 @@ func (w *change) newReturnToCut() (*returnToCut, error) {
 		return nil, fmt.Errorf("the cut cannot be read: %w", err)
 	case cut == nil && !w.mirror.Cuts:
 		return nil, errors.New("the mirror was added without --cuts")
-	case cut == nil:
+	case cut == nil || len(cut.Topics) == 0:
 		return nil, errors.New("the mirror has none yet, and mirror status says why")
 	}
 	r := &returnToCut{change: w, cut: cut}
@@ -79,8 +79,6 @@ func (w *change) consistently(then steps.Step) steps.Step {
 		return steps.Now(func(*kit.Context) error { return errNoCut(err) })
 	case r == nil:
 		return then
-	case r.cut.Plain:
-		return steps.InOrder(explain(r.checkLogs), then)
 	}
 	plan := steps.InOrder(r.checkLogs, r.truncations.planExactly(), steps.Now(r.describe))
 	check := steps.InOrder(explain(plan), r.rewind.Check(w.local), steps.Now(r.checkBusy))
@@ -108,7 +106,7 @@ func errNoCut(err error) error {
 		"opened as they are", err)
 }
 
-// checkLogs is the step that fails if the logs lack something of the cut, or have transactions without one.
+// checkLogs is the step that fails if the logs lack something of the cut.
 func (r *returnToCut) checkLogs(c *kit.Context, done steps.Done) {
 	topics, ends := r.truncations.topics(), site.Offsets{}
 	var fault error
@@ -118,8 +116,6 @@ func (r *returnToCut) checkLogs(c *kit.Context, done steps.Done) {
 				switch here := ends.Of(place); {
 				case here.Err != nil || here.Copy == nil:
 					return fmt.Errorf("%s: %w", place, here.Err)
-				case r.cut.Plain && here.Copy.State.Transactional:
-					fault = errors.New("the source has begun to use transactions only just now")
 				case here.Copy.HasLastingHole(topic.Copy, place.Partition):
 					fault = fmt.Errorf("%s: %s", place, here.Copy.Hole(topic.Copy, place.Partition))
 				}

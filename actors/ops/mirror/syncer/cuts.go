@@ -173,9 +173,6 @@ func (r *round) reachCut(c *kit.Context, looks int, done steps.Done) {
 
 // hasReached reports whether some copies have all records of a cut. It fails if they never will.
 func hasReached(cut *cuts.Cut, topics []*image.Topic, ends site.Offsets) (bool, error) {
-	if cut.Plain {
-		return true, nil
-	}
 	for _, place := range site.PlacesOf(topics...) {
 		here := ends.Of(place)
 		switch p, _ := cut.Of(place.Topic, place.Partition); {
@@ -266,10 +263,7 @@ func (r *round) storeCut(topics []*image.Topic, ends site.Offsets) steps.Step {
 
 // localCut returns a cut of the source, without its time, for some of the copies.
 func localCut(source *cuts.Cut, topics []*image.Topic, ends site.Offsets) cuts.Cut {
-	cut, byName := cuts.Cut{Plain: source.Plain, Topics: map[string]cuts.Topic{}}, map[string]*image.Topic{}
-	if source.Plain {
-		return cut
-	}
+	cut, byName := cuts.Cut{Topics: map[string]cuts.Topic{}}, map[string]*image.Topic{}
 	for _, topic := range topics {
 		kept := cuts.Topic{ID: topic.ID.String()}
 		for _, place := range site.PlacesOf(topic) {

@@ -6,7 +6,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -20,12 +19,9 @@ import (
 func TakeCut(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	task := &cutTask{env: env, response: cuts.Response{Error: "the cut has taken too long"}}
 	admintag.CutTag.Read(&r.Body.(*kmsg.DescribeClusterRequest).UnknownTags, &task.request)
-	switch {
-	case env.Refusal(client, acl.ClusterAction, acl.Cluster) != protocol.None:
+	if env.Refusal(client, acl.ClusterAction, acl.Cluster) != protocol.None {
 		task.response = cuts.Response{Denied: true}
-	case env.Image().Topic(image.TransactionsTopic) == nil && !env.MayBeStale():
-		task.response = cuts.Response{Cut: cuts.Cut{Plain: true}}
-	default:
+	} else {
 		task.to = request.Mirrors(env)
 	}
 	return task
