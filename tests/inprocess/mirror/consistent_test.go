@@ -272,3 +272,40 @@ func TestAStandbyWithoutTransactionsOfItsOwnGivesNoCut(t *testing.T) {
 		c.refuses("failover m --consistent --yes", "there is no consistent cut")
 	})
 }
+
+func TestTopicsThatWereOpenedAsTheyWereHaveNoConsistentFailover(t *testing.T) {
+	for _, c := range []struct{ first, second, reason string }{
+		{"", "", "an earlier failover has opened credits, debits"},
+		{"debits", "", "an earlier failover has opened debits"},
+		{"--drill", "--drill", "a drill has opened credits, debits"},
+		{"debits --drill", "--drill", "a drill has opened debits"},
+	} {
+		t.Run(c.reason, func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.transferred()
+				b.follow(a, "--cuts")
+				b.awaitCut()
+				b.mirror("failover m --yes " + c.first)
+				b.refuses("failover m --consistent --yes "+c.second, c.reason)
+			})
+		})
+	}
+}
+
+func TestAConsistentFailoverIsRepeatedAndMayFollowAPromotion(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair("--cuts")
+		a.create("moved", 1)
+		b.awaitCut()
+		b.awaitCut()
+		b.mirror("promote m moved --yes")
+		for range 2 {
+			w.must(mentions(b.mirror("failover m --consistent --drill --yes"), "Each transaction is whole"))
+		}
+		b.mirror("discard m --yes")
+		for range 2 {
+			b.mirror("failover m --consistent --yes")
+		}
+		b.expect("orders", "0:a 1:b")
+	})
+}

@@ -106,7 +106,7 @@ func (w *change) failover() (steps.Step, error) {
 	if w.request.DryRun || w.request.Action == api.Freeze {
 		open = steps.InOrder()
 	}
-	return w.consistently(open), err
+	return w.consistently(open), cmp.Or(err, w.checkOpenedAtCut())
 }
 
 func (w *change) plan(now time.Time) (steps.Step, error) {

@@ -98,6 +98,26 @@ func (w *change) consistently(then steps.Step) steps.Step {
 		then)
 }
 
+// checkOpenedAtCut refuses topics that a failover or a drill has opened as they were, since clients may have
+// written behind a split transaction. A promotion has opened its topics with all records.
+func (w *change) checkOpenedAtCut() error {
+	var names []string
+	for _, topic := range w.topics {
+		if state := topic.Copy; state.Is(image.Promoted, image.Drilling) && state.Deadline == 0 &&
+			state.CutAt == 0 && topic.Name != image.SchemasTopic {
+			names = append(names, topic.Name)
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return nil
+	case w.request.Drill:
+		return fmt.Errorf("a drill has opened %s without --consistent; run mirror discard first", api.Few(names))
+	}
+	return fmt.Errorf("an earlier failover has opened %s without --consistent, and an open topic cannot go "+
+		"back to a cut; name only topics that still follow", api.Few(names))
+}
+
 func errNoCut(err error) error {
 	if err == nil {
 		return nil
