@@ -227,6 +227,7 @@ func (m *Machine) Lead(term uint64) applier.Preparer {
 		shares:    m.shares.Tail(),
 		remote:    remoteTailOf(m.log.View()),
 		config:    m.replica.Config,
+		replica:   m.replica,
 		topic:     m.replica.Topic,
 		account:   m.options.Account,
 	}

@@ -37,6 +37,7 @@ type Preparer struct {
 	session          uint64         // of the fetcher whose batches are taken; 0: none
 	sessions         uint32         // that have begun in this term
 	config           func() *Config // returns the current topic configuration
+	replica          *Replica       // for what the state machine has published
 	topic            string
 	account          *capacity.Account
 }

@@ -23,6 +23,8 @@ type SharesInited struct {
 // linearizable: it is answered after a quorum has confirmed the leader.
 type ReadShares struct {
 	Group string
+	// Summary lets a frozen partition answer, with a state that lacks its batches.
+	Summary bool
 }
 
 // SharesRead is the result of ReadShares. State is nil if the group was never initialized in the partition.

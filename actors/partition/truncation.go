@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -195,13 +196,28 @@ var errFrozen = protocol.Errorf(protocol.NotLeaderOrFollower, "the partition is 
 // guardFrozen is guard for a frozen partition. Producers and coordinators are told what a sealed one tells
 // them.
 func (p *Preparer) guardFrozen(request any) (answer applier.Prepared, closed bool) {
-	switch request.(type) {
+	switch r := request.(type) {
+	case ReadShares:
+		return p.readFrozenShares(r), true
 	case ChangeRemote:
 		return applier.Prepared{Err: ErrOvertaken}, true
 	case Follow, NoteSource, AppendCopied:
 		return applier.Prepared{Err: ErrSessionEnded}, true
-	case DeleteRecords, ExpireProducers, InitShares, WriteShares, ReadShares, DeleteShares:
+	case DeleteRecords, ExpireProducers, InitShares, WriteShares, DeleteShares:
 		return applier.Prepared{Err: errFrozen}, true
 	}
 	return answer, false
+}
+
+// readFrozenShares answers with the start offset of a share group, which is final once the freeze is applied.
+// An ordinary read would be an entry after the freeze, which only some seeds might have.
+func (p *Preparer) readFrozenShares(r ReadShares) applier.Prepared {
+	if !r.Summary || CopyStateOf(p.replica).Number != p.copy.Number {
+		return applier.Prepared{Err: errFrozen}
+	}
+	read := SharesRead{Epoch: p.epoch}
+	if p.shares.Knows(r.Group) {
+		read.State = &shares.State{Epoch: p.shares.Epoch(r.Group), Start: p.replica.ShareProgress(r.Group).Start}
+	}
+	return applier.Prepared{Answer: read, Confirm: true}
 }

@@ -36,6 +36,9 @@ func (t *Tail) set(name string, epoch int32) {
 // Knows reports whether a group is initialized.
 func (t *Tail) Knows(name string) bool { _, known := t.epochs[name]; return known }
 
+// Epoch returns the state epoch of a group, or 0 if it is not initialized.
+func (t *Tail) Epoch(name string) int32 { return t.epochs[name] }
+
 // Init returns the command that initializes a group with a state epoch and a start offset, or nil for a
 // retry.
 func (t *Tail) Init(name string, epoch int32, start protocol.Offset) (*Command, error) {

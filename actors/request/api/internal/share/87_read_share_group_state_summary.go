@@ -22,7 +22,7 @@ func ReadShareGroupStateSummary(env *request.Env, client request.Client, r *prot
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
 			task.ask(topic.TopicID, p.Partition, protocol.LeaderEpoch(p.LeaderEpoch),
-				partition.ReadShares{Group: body.GroupID})
+				partition.ReadShares{Group: body.GroupID, Summary: true})
 		}
 	}
 	task.respond = func(next func() stateResult) kmsg.Response {
