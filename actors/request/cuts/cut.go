@@ -64,6 +64,8 @@ type Group struct {
 	Name    []byte   `json:"name"` // not text, since JSON would change what is no UTF-8
 	Share   bool     `json:"share,omitempty"`
 	Offsets []Offset `json:"offsets"`
+	// Resident says that the group was reading the standby, with offsets of its own, when a drill began.
+	Resident bool `json:"resident,omitempty"`
 }
 
 // Offset is where a group stands in a partition.

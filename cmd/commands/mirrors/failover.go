@@ -185,6 +185,10 @@ func (d *Discard) Run(s *session.Session) error {
 	if len(changed.Topics) == 0 {
 		return report(s, changed, "No such topic is in a drill.")
 	}
+	shown := changed.Notes
+	for _, note := range shown {
+		s.Note("%s", note)
+	}
 	question := fmt.Sprintf("Delete what the drill has written to %s (%s), and take its groups back?",
 		api.Few(changed.Topics), show.Counted(changed.Discarded, "offset", "offsets"))
 	if err := s.Confirm(d.Yes, question); err != nil {
@@ -193,6 +197,11 @@ func (d *Discard) Run(s *session.Session) error {
 	request.DryRun, request.Topics = false, changed.Topics
 	if changed, err = change(s, request); err != nil {
 		return err
+	}
+	for _, note := range changed.Notes {
+		if !slices.Contains(shown, note) {
+			s.Note("%s", note)
+		}
 	}
 	return report(s, changed, "The drill is discarded, and mirror %s goes on with %s.", d.Name,
 		api.Few(changed.Topics))

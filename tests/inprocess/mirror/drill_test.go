@@ -42,7 +42,7 @@ func TestADrillLeavesProductionAloneAndIsDiscarded(t *testing.T) {
 			b.expect("orders", want)
 			b.mirror("status --wait 1m")
 			got := []string{b.offsetOf("readers", "orders"), b.offsetOf("analysts", "orders"), b.offsetOf("trial", "orders")}
-			w.must(same(got, fmt.Sprintf("[1@-1 %d@-1 none]", round+2)))
+			w.must(same(got, "[1@-1 2@-1 none]"))
 		}
 		w.must(mentions(b.mirror("discard m --yes"), "No such topic"))
 		b.mirror("verify m")

@@ -85,9 +85,14 @@ func (w *change) concerns(topic *image.Topic) bool {
 	return true
 }
 
-// checkNoDrill keeps the records of a drill from becoming real ones.
+// checkNoDrill keeps the records and the offsets of a drill from becoming real ones. Its consumers may have
+// committed in any topic that follows.
 func (w *change) checkNoDrill() error {
-	for _, topic := range w.topics {
+	topics := w.topics
+	if slices.ContainsFunc(topics, func(t *image.Topic) bool { return t.Copy.Follows() }) {
+		topics = w.drilled()
+	}
+	for _, topic := range topics {
 		if topic.Copy.InDrill() {
 			return fmt.Errorf("topic %s is in a drill; run mirror discard first, which needs no source", topic.Name)
 		}

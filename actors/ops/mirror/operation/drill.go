@@ -15,7 +15,6 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/request/cuts"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -42,44 +41,13 @@ func (w *change) beginDrill() steps.Step {
 			}
 			return nil
 		})
-	return steps.InOrder(measure, w.storeInputs(groups), steps.Each(topics, site.Parallel,
-		func(c *kit.Context, topic *image.Topic, done steps.Done) {
-			steps.InOrder(w.storeOffsets(topic.Name, groups, func(name string) bool { return name == topic.Name }),
-				w.local.ChangeCopies([]*image.Topic{topic}, func(_ *image.Topic, state *image.Copy) bool {
-					begins := state.Is(image.Following) && !state.InDrill()
-					state.Phase, state.Since, state.Retry, state.Paused = image.Drilling, 0, false, false
-					state.CutAt, state.Frozen, state.Discards = cutAtOf(state, w.request.Consistent), false, false
-					return begins
-				}))(c, done)
+	return steps.InOrder(measure, w.storeOffsets(topics, groups),
+		w.local.ChangeCopies(topics, func(_ *image.Topic, state *image.Copy) bool {
+			begins := state.Is(image.Following) && !state.InDrill()
+			state.Phase, state.Since, state.Retry, state.Paused = image.Drilling, 0, false, false
+			state.CutAt, state.Frozen, state.Discards = cutAtOf(state, w.request.Consistent), false, false
+			return begins
 		}))
-}
-
-// inputs stands in a cuts.DrillKey for the topics that go on following. A job of the drill may read them.
-const inputs = "*"
-
-// storeInputs returns the step that stores the offsets of those topics, unless a drill is under way.
-func (w *change) storeInputs(groups site.Groups) steps.Step {
-	return func(c *kit.Context, done steps.Done) {
-		isInput := map[string]bool{}
-		for _, topic := range image.MirroredTopics(w.local.Image(), w.mirror.Name) {
-			if isInput[topic.Name] = topic.Copy.Follows(); topic.Copy.InDrill() {
-				done(c, nil)
-				return
-			}
-		}
-		for _, topic := range w.topics {
-			delete(isInput, topic.Name)
-		}
-		w.storeOffsets(inputs, groups, func(name string) bool { return isInput[name] })(c, done)
-	}
-}
-
-func (w *change) storeOffsets(key string, groups site.Groups, isMeant func(topic string) bool) steps.Step {
-	value, err := cuts.Encode(&cuts.Cut{Groups: syncer.OffsetsOf(groups, isMeant)})
-	if err != nil {
-		return steps.Now(func(*kit.Context) error { return fmt.Errorf("the drill is too large: %w", err) })
-	}
-	return syncer.Store(w.local, cuts.DrillKey(w.mirror.Name, key), value)
 }
 
 // cutAtOf returns the image.Copy.CutAt for a topic that becomes writable.
@@ -119,56 +87,31 @@ type discard struct {
 	rewind      syncer.Rewind
 }
 
-// discard returns the step that takes the topics of a drill back, and lets them follow again.
+// discard returns the step that takes the topics of a drill back, and lets them follow again. With the last
+// of them, the offsets in the other topics go back too.
 func (w *change) discard() (steps.Step, error) {
-	d, own := &discard{change: w}, map[string]bool{}
-	stored := image.MirroredAccess(w.local.Image())
+	if len(w.topics) == 0 {
+		return steps.InOrder(), nil
+	}
+	before, err := w.storedOffsets()
+	if err != nil {
+		return nil, err
+	}
+	d, forget := &discard{change: w}, steps.InOrder()
+	d.rewind.Groups, d.rewind.Keeps = before, func(string, site.Place, site.Committed) bool { return false }
 	for _, topic := range w.topics {
-		before, err := cuts.Decode(stored[cuts.DrillKey(w.mirror.Name, topic.Name)])
-		if err != nil || before == nil {
-			return nil, fmt.Errorf("the offsets of %s from before the drill cannot be read; delete it here, and the "+
-				"mirror copies it again", topic.Name)
-		}
-		for _, group := range before.Groups {
-			for _, at := range group.Offsets {
-				own[string(group.Name)+" "+at.Topic] = own[string(group.Name)+" "+at.Topic] || at.Own
-			}
-		}
-		d.rewind.Groups = append(d.rewind.Groups, before.Groups...)
 		d.truncations = append(d.truncations, &truncation{Actor: w.Actor, topic: topic})
 	}
-	d.rewind.Keeps = func(group string, place site.Place, _ site.Committed) bool {
-		return own[group+" "+place.Topic]
+	if len(w.drilled()) == len(w.topics) {
+		d.rewind.Inputs, forget = w.followers(w.topics), syncer.ForgetDrill(w.local, w.mirror.Name)
 	}
-	forgetInputs, err := d.findInputs(stored[cuts.DrillKey(w.mirror.Name, inputs)])
-	check := steps.InOrder(d.findForks, d.checkGroups(own), d.planAll)
+	check := steps.InOrder(d.findForks, d.rewind.Check(w.local), steps.Now(d.checkBusy), d.planAll)
 	if w.request.DryRun {
-		return check, err
+		return check, nil
 	}
-	rewind := d.rewind.Apply(w.local, false)
+	rewind := steps.InOrder(d.rewind.Apply(w.local, false), steps.Now(d.checkBusy))
 	return steps.InOrder(check, d.freezeAll, d.findForks, d.planAll, rewind,
-		d.truncations.each((*truncation).apply), rewind,
-		d.truncations.each(d.follow), forgetInputs), err
-}
-
-// findInputs lets the discard of the last topics of a drill take back the offsets in those that have followed
-// all along. It returns the step that forgets them.
-func (d *discard) findInputs(stored string) (steps.Step, error) {
-	current := d.local.Image()
-	drilled := rules.Filter(image.MirroredTopics(current, d.mirror.Name),
-		func(t *image.Topic) bool { return t.Copy.InDrill() })
-	before, err := cuts.Decode(stored)
-	if before == nil || len(drilled) != len(d.topics) || len(drilled) == 0 {
-		return steps.InOrder(), err
-	}
-	for _, group := range before.Groups {
-		group.Offsets = rules.Filter(group.Offsets, func(at cuts.Offset) bool {
-			topic := current.Topic(at.Topic)
-			return topic != nil && topic.Copy.Follows()
-		})
-		d.rewind.Inputs = append(d.rewind.Inputs, group)
-	}
-	return syncer.Store(d.local, cuts.DrillKey(d.mirror.Name, inputs), ""), nil
+		d.truncations.each((*truncation).apply), rewind, d.truncations.each(d.follow), forget), nil
 }
 
 // findForks is the step that asks for the fork of each partition. In a frozen one that is final.
@@ -201,18 +144,24 @@ func requestAt(fork *partition.Fork) partition.TruncationRequest {
 	return partition.TruncationRequest{End: fork.Offset, Open: fork.Aborted}
 }
 
-// checkGroups returns the step that fails while consumers of the drill run, which would commit again.
-func (d *discard) checkGroups(own map[string]bool) steps.Step {
-	return steps.InOrder(func(c *kit.Context, done steps.Done) { d.rewind.Check(d.local)(c, done) },
-		steps.Now(func(*kit.Context) error {
-			busy := rules.Filter(d.rewind.Busy, func(group string) bool {
-				return !slices.ContainsFunc(d.topics, func(t *image.Topic) bool { return own[group+" "+t.Name] })
-			})
-			if len(busy) > 0 {
-				return fmt.Errorf("stop the consumers of the drill first; these groups have members: %s", api.Few(busy))
-			}
-			return nil
-		}))
+// checkBusy fails while consumers of the drill run, which would commit again. A group that was reading this
+// cluster before the drill goes on, unless it has committed records of the drill.
+func (d *discard) checkBusy(*kit.Context) error {
+	mayRun := map[string]bool{}
+	for _, group := range d.rewind.Groups {
+		mayRun[string(group.Name)] = mayRun[string(group.Name)] || group.Resident
+	}
+	for _, name := range d.rewind.Ahead {
+		delete(mayRun, name)
+	}
+	if busy := rules.Filter(d.rewind.Busy, func(name string) bool { return !mayRun[name] }); len(busy) > 0 {
+		return fmt.Errorf("stop the consumers of the drill first; these groups have members: %s", api.Few(busy))
+	}
+	if d.changed.Notes = nil; len(d.rewind.Busy) > 0 {
+		d.changed.Notes = []string{"These groups have run here since before the drill, and keep their offsets: " +
+			api.Few(d.rewind.Busy) + "."}
+	}
+	return nil
 }
 
 func (d *discard) planAll(c *kit.Context, done steps.Done) {
@@ -235,7 +184,8 @@ func (d *discard) planAll(c *kit.Context, done steps.Done) {
 // freezeAll is the step that ends the writes of the drill. The share groups go back before that.
 func (d *discard) freezeAll(c *kit.Context, done steps.Done) {
 	open := rules.Filter(d.topics, func(t *image.Topic) bool { return !t.Copy.Frozen })
-	shares := syncer.Rewind{Ends: endsOf(d.rewind.Ends, open), Groups: d.rewind.Groups, Keeps: d.rewind.Keeps}
+	shares := d.rewind
+	shares.Ends = endsOf(d.rewind.Ends, open)
 	steps.InOrder(shares.Apply(d.local, true), d.freeze(open, func(state *image.Copy) {
 		if state.Frozen = state.Is(image.Drilling); state.Frozen { // The mirror may have been removed meanwhile.
 			state.Phase, state.Paused, state.Discards, state.CutAt = image.Following, true, true, 0
@@ -255,9 +205,9 @@ func endsOf(all map[site.Place]protocol.Offset, topics []*image.Topic) map[site.
 
 func (d *discard) follow(t *truncation, c *kit.Context, done steps.Done) {
 	since := t.topic.Copy.Since
-	steps.InOrder(d.local.ChangeCopies([]*image.Topic{t.topic}, func(_ *image.Topic, state *image.Copy) bool {
+	d.local.ChangeCopies([]*image.Topic{t.topic}, func(_ *image.Topic, state *image.Copy) bool {
 		isFrozen := state.Frozen && state.Since == since
 		state.Frozen, state.Paused, state.Since, state.Ends = false, false, 0, t.ends
 		return isFrozen
-	}), syncer.Store(d.local, cuts.DrillKey(d.mirror.Name, t.topic.Name), ""))(c, done)
+	})(c, done)
 }

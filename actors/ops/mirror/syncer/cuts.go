@@ -85,6 +85,15 @@ func isRefusal(err error) bool {
 // ForgetCut returns the step after which a mirror has no stored cut.
 func ForgetCut(local site.Local, mirror string) steps.Step { return Store(local, cuts.Key(mirror), "") }
 
+// ForgetDrill returns the step after which a mirror has no stored offsets from before a drill.
+func ForgetDrill(local site.Local, mirror string) steps.Step {
+	return func(c *kit.Context, done steps.Done) {
+		changes := ownership{}
+		changes.forgetOthers(image.MirroredAccess(local.Image()), cuts.DrillKey(mirror, ""), nil)
+		changes.save(local)(c, done)
+	}
+}
+
 // Store returns the step that sets a record of image.MirroredAccess, or with "" removes it.
 func Store(local site.Local, name, value string) steps.Step {
 	return func(c *kit.Context, done steps.Done) {

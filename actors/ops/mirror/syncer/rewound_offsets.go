@@ -30,17 +30,21 @@ const (
 // Rewind takes the groups of this cluster back with some of its partitions.
 type Rewind struct {
 	Ends map[site.Place]protocol.Offset
-	// Groups have the offsets that become copied ones. Those that are Own are not among them.
+	// Groups have the offsets to go back to. They become copied ones, unless they are Own. Of two entries for
+	// one partition, the later one counts.
 	Groups []cuts.Group
 	// Keeps reports whether an offset that Groups lacks stays, at most at the end. Otherwise it is deleted.
 	Keeps func(group string, place site.Place, committed site.Committed) bool
-	// Inputs has offsets in topics that do not go back. They replace only those that consumers of this cluster
-	// have committed since.
-	Inputs []cuts.Group
+	// Inputs names topics whose records stay. Their offsets go back too, except for those that are copies.
+	Inputs map[string]bool
 
-	// Busy are the groups with members that should have changed. Check and Apply set it.
-	Busy []string
+	// Busy are the groups with members that should have changed, and Ahead those of them that have committed
+	// beyond one of Ends. Check and Apply set both.
+	Busy, Ahead []string
 }
+
+// noStart removes the start offset of a share group.
+const noStart = -1
 
 // IsOwn is a Rewind.Keeps for the offsets that consumers of this cluster have committed.
 func IsOwn(_ string, _ site.Place, committed site.Committed) bool {
@@ -50,29 +54,16 @@ func IsOwn(_ string, _ site.Place, committed site.Committed) bool {
 // plan returns the changes that the consumer groups still need, or else those of the share groups. A group
 // with members takes none.
 func (w *Rewind) plan(here site.Groups, shares bool) (changes []groupChange) {
-	wanted := map[string]map[site.Place]site.Committed{}
-	for _, group := range w.Groups {
-		name := string(group.Name)
-		for _, at := range group.Offsets {
-			place := site.Place{Topic: at.Topic, Partition: at.Partition}
-			if end, isMeant := w.Ends[place]; isMeant && !at.Own {
-				if here[name] = cmp.Or(here[name], &site.Group{Name: name, Share: group.Share}); wanted[name] == nil {
-					wanted[name] = map[site.Place]site.Committed{}
-				}
-				wanted[name][place] = site.Committed{
-					Offset: min(at.Offset, int64(end)), Epoch: records.MirroredEpoch, Metadata: string(at.Metadata),
-				}
-			}
-		}
-	}
-	w.addInputs(here, wanted)
-	w.Busy = nil
+	wanted := w.wanted(here)
+	w.Busy, w.Ahead = nil, nil
 	for name, group := range kit.InOrder(here) {
 		change := w.compare(group, wanted[name])
 		switch {
 		case len(change.commit)+len(change.remove) == 0 || planted.KeepOffsetsAfterCut:
 		case group.HasMembers:
-			w.Busy = append(w.Busy, name)
+			if w.Busy = append(w.Busy, name); w.isAhead(group) {
+				w.Ahead = append(w.Ahead, name)
+			}
 		case group.Share == shares:
 			changes = append(changes, change)
 		}
@@ -80,49 +71,75 @@ func (w *Rewind) plan(here site.Groups, shares bool) (changes []groupChange) {
 	return changes
 }
 
-func (w *Rewind) addInputs(here site.Groups, wanted map[string]map[site.Place]site.Committed) {
-	for _, group := range w.Inputs {
+// wanted returns the offsets to go back to by their groups, and adds the groups that are gone to here.
+func (w *Rewind) wanted(here site.Groups) map[string]map[site.Place]site.Committed {
+	wanted := map[string]map[site.Place]site.Committed{}
+	for _, group := range w.Groups {
 		name := string(group.Name)
 		for _, at := range group.Offsets {
 			place := site.Place{Topic: at.Topic, Partition: at.Partition}
-			now, has := cmp.Or(here[name], new(site.Group)).Offsets[place]
-			if _, goesBack := w.Ends[place]; has && !goesBack && !at.Own && !group.Share && IsOwn(name, place, now) {
-				if wanted[name] == nil {
-					wanted[name] = map[site.Place]site.Committed{}
-				}
-				wanted[name][place] = site.Committed{
-					Offset: at.Offset, Epoch: records.MirroredEpoch, Metadata: string(at.Metadata),
-				}
+			offset := site.Committed{Offset: at.Offset, Epoch: records.MirroredEpoch, Metadata: string(at.Metadata)}
+			if end, goesBack := w.Ends[place]; goesBack {
+				offset.Offset = min(offset.Offset, int64(end))
+			} else if !w.Inputs[place.Topic] {
+				continue
 			}
+			if at.Own {
+				offset.Epoch = -1
+			}
+			if here[name] = cmp.Or(here[name], &site.Group{Name: name, Share: group.Share}); wanted[name] == nil {
+				wanted[name] = map[site.Place]site.Committed{}
+			}
+			wanted[name][place] = offset
 		}
 	}
+	return wanted
+}
+
+func (w *Rewind) isAhead(group *site.Group) bool {
+	for place, now := range group.Offsets {
+		if end, goesBack := w.Ends[place]; goesBack && now.Offset > int64(end) {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *Rewind) compare(group *site.Group, wanted map[site.Place]site.Committed) groupChange {
 	change := groupChange{name: group.Name, share: group.Share, commit: map[site.Place]site.Committed{}}
 	for place, offset := range wanted {
 		now, has := group.Offsets[place]
-		if has && !group.Share && now.Epoch != records.MirroredEpoch && now.Offset > offset.Offset {
+		isOwn := IsOwn(group.Name, place, now)
+		if isOwn {
+			now.Epoch = -1
+		}
+		switch {
+		case !has:
+		case group.Share && now.Offset == offset.Offset, now == offset, w.Inputs[place.Topic] && !isOwn:
+			continue
+		case isOwn && now.Offset > offset.Offset:
 			offset.Epoch = -1 // A coordinator takes no lower offset from a mirror, so this takes two commits.
 		}
-		if group.Share && (!has || now.Offset != offset.Offset) || !group.Share && now != offset {
-			change.commit[place] = offset
-		}
+		change.commit[place] = offset
 	}
 	for place, now := range kit.InOrderOf(group.Offsets, site.Place.Compare) {
-		end, isMeant := w.Ends[place]
+		end, goesBack := w.Ends[place]
+		isDropped := goesBack && !w.Keeps(group.Name, place, now) ||
+			w.Inputs[place.Topic] && IsOwn(group.Name, place, now)
 		switch _, isWanted := wanted[place]; {
-		case !isMeant || isWanted || group.Share: // A truncation lowers the start offsets of share groups.
-		case !w.Keeps(group.Name, place, now):
+		case isWanted:
+		case isDropped && group.Share:
+			change.commit[place] = site.Committed{Offset: noStart}
+		case isDropped:
 			change.remove = append(change.remove, place)
-		case now.Offset > int64(end):
+		case goesBack && !group.Share && now.Offset > int64(end): // A truncation lowers the start offsets.
 			change.commit[place] = site.Committed{Offset: int64(end), Epoch: -1, Metadata: now.Metadata}
 		}
 	}
 	return change
 }
 
-// Check returns the step that only sets Busy.
+// Check returns the step that only sets Busy and Ahead.
 func (w *Rewind) Check(local site.Local) steps.Step {
 	here := site.Groups{}
 	return steps.InOrder(local.Groups(here), steps.Now(func(*kit.Context) error {
@@ -196,10 +213,11 @@ func OffsetsOf(groups site.Groups, isMeant func(topic string) bool) (all []cuts.
 		kept := cuts.Group{Name: []byte(name), Share: group.Share}
 		for place, committed := range kit.InOrderOf(group.Offsets, site.Place.Compare) {
 			if isMeant(place.Topic) {
+				isOwn := IsOwn(name, place, committed) // No start offset of a share group is known to be a copy.
+				kept.Resident = kept.Resident || isOwn && group.HasMembers
 				kept.Offsets = append(kept.Offsets, cuts.Offset{
 					Topic: place.Topic, Partition: place.Partition, Offset: committed.Offset,
-					Metadata: []byte(committed.Metadata),
-					Own:      group.Share && group.HasMembers || !group.Share && IsOwn(name, place, committed),
+					Metadata: []byte(committed.Metadata), Own: isOwn,
 				})
 			}
 		}
