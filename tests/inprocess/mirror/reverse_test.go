@@ -104,3 +104,34 @@ func TestAGroupThatGoesFurtherInTheStandbyIsNamed(t *testing.T) {
 		w.must(mentions(b.mirror("promote m --yes"), "further here", "readers"))
 	})
 }
+
+func TestAFormerSourceDropsTheOffsetsThatTheOtherClusterLacks(t *testing.T) {
+	for command, wantOwn := range map[string]string{"promote": "2@-1", "failover": "none"} {
+		t.Run(command, func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.pairWithPayments()
+				b.mirror(command + " m --yes")
+				if command == "failover" {
+					a.write("orders", "x")
+				}
+				b.commit("job", "orders", 1)
+				b.setStart("workers", "orders", 1)
+				a.commit("job", "payments", 3)
+				a.setStart("workers", "payments", 3)
+				a.commit("own", "orders", 2)
+				output := a.mirror("reverse m --yes --from " + b.seeds())
+				if command == "promote" {
+					w.must(mentions(output, "keep offsets that the other cluster lacks", ": own."))
+				}
+				a.mirror("promote m --yes")
+				b.mirror("reverse m --yes --from " + a.seeds())
+				b.mirror("status --wait 1m")
+				for _, c := range []*cluster{a, b} {
+					got := []any{c.offsetOf("job", "orders"), c.offsetOf("job", "payments"), c.startOf("workers", "payments")}
+					w.must(same(got, "[1@-1 none -1]"))
+					c.expectOffset("own", "orders", wantOwn)
+				}
+			})
+		})
+	}
+}

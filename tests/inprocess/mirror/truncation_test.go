@@ -47,7 +47,7 @@ func TestReverseKeepsTheSharedRecordsAndCopiesOnlyWhatItLacks(t *testing.T) {
 				a.expect("orders", "0:a 1:b 2:c")
 				a.expect(name, "0:x 1:y 2:z")
 				w.must(same(a.topicID("orders"), id))
-				a.expectOffset("only-here", "orders", "2@-1")
+				a.expectOffset("only-here", "orders", "none")
 				a.restart()
 				a.mirror("status --wait 1m")
 				a.mirror("verify m")

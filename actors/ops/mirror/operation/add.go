@@ -281,17 +281,23 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 
 // returnOffsets lets the groups of a former source follow those of the cluster that has taken over.
 func (a *addition) returnOffsets(c *kit.Context, done steps.Done) {
-	returned := map[string]bool{}
+	returned := syncer.OffsetReturn{Diverged: map[string]bool{}}
 	for _, topic := range a.plan.Topics {
 		if topic.State == api.Returns || topic.State == api.Diverged {
-			returned[topic.Name] = true
+			returned.Diverged[topic.Name] = topic.State == api.Diverged
 		}
 	}
-	if len(returned) == 0 || !api.Copies(&a.plan.Mirror, api.Groups) {
+	if len(returned.Diverged) == 0 || !api.Copies(&a.plan.Mirror, api.Groups) {
 		done(c, nil)
 		return
 	}
-	syncer.ReturnOffsets(a.local, a.source, a.probe.survey.Brokers, returned)(c, done)
+	returned.Apply(a.local, a.source, a.probe.survey.Brokers)(c, func(c *kit.Context, err error) {
+		if len(returned.Kept) > 0 {
+			a.plan.Notes = append(a.plan.Notes, "These groups keep offsets that the other cluster lacks; delete "+
+				"them here unless they are to go on from those: "+api.Few(returned.Kept)+".")
+		}
+		done(c, err)
+	})
 }
 
 func (a *addition) adopt(c *kit.Context, planned api.PlannedTopic, done steps.Done) {

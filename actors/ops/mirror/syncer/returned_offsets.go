@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -13,8 +11,9 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 )
 
-// A mirror moves back only offsets that it has copied. Those of a former source are its own, so a group that
-// is rewound at the other cluster would keep its higher offset here, and skip records after the switch back.
+// A mirror moves back or deletes only offsets that it has copied. Those of a former source are its own, so a
+// group that is rewound at the other cluster would keep its higher offset here, and skip records after the
+// switch back. So would a group that has no offset of some partition there.
 
 const (
 	// A coordinator ignores a mirror's commit until it has learned that the topic follows, so it is repeated.
@@ -22,53 +21,76 @@ const (
 	returnPause    = 200 * time.Millisecond
 )
 
-// ReturnOffsets returns the step that marks the offsets of some adopted topics as copied, for the groups that
-// have no members here, and an offset at the source too. It never fails: the status names a group whose
+// OffsetReturn hands the offsets of a former source to its mirror, for the groups that have no members here.
+type OffsetReturn struct {
+	// Diverged has an entry for each adopted topic. A topic that has diverged keeps no offset that the source
+	// lacks. Any other one keeps those of the groups that the source does not know.
+	Diverged map[string]bool
+	// Kept are the groups that keep offsets which the source lacks. Apply sets it.
+	Kept []string
+
+	there site.Groups
+}
+
+// Apply returns the step that marks the offsets as copied. It never fails: the status names a group whose
 // unmarked offset is further than the source's.
-func ReturnOffsets(local site.Local, source site.Source, brokers []string, topics map[string]bool,
-) steps.Step {
-	there := site.Groups{}
-	mark := func(c *kit.Context, commit *kmsg.OffsetCommitRequest, done steps.Done) {
-		local.AskCoordinator(c, commit.Group, commit, func(c *kit.Context, _ kmsg.Response, _ error) {
-			done(c, nil)
-		})
+func (o *OffsetReturn) Apply(local site.Local, source site.Source, brokers []string) steps.Step {
+	o.there = site.Groups{}
+	mark := func(c *kit.Context, change groupChange, done steps.Done) {
+		sendChange(local, change)(c, func(c *kit.Context, _ error) { done(c, nil) }) // The next attempt sees it.
 	}
 	var attempt func(c *kit.Context, left int, done steps.Done)
 	attempt = func(c *kit.Context, left int, done steps.Done) {
 		here := site.Groups{}
 		local.Groups(here)(c, func(c *kit.Context, err error) {
-			commits := markingCommits(there, here, topics)
-			if err == nil && len(commits) == 0 || left == 0 {
+			changes := o.plan(here)
+			for _, group := range here {
+				err = cmp.Or(err, group.Err)
+			}
+			if err == nil && len(changes) == 0 || left == 0 {
 				done(c, nil)
 				return
 			}
-			steps.Each(commits, site.Parallel, mark)(c, func(c *kit.Context, _ error) {
+			steps.Each(changes, site.Parallel, mark)(c, func(c *kit.Context, _ error) {
 				c.After(returnPause, kafkaclient.Continuation(func(c *kit.Context) { attempt(c, left-1, done) }))
 			})
 		})
 	}
 	return func(c *kit.Context, done steps.Done) {
-		source.List(brokers, there)(c, func(c *kit.Context, _ error) {
-			source.Fetch(there, false)(c, func(c *kit.Context, _ error) { attempt(c, returnAttempts, done) })
+		source.List(brokers, o.there)(c, func(c *kit.Context, _ error) {
+			source.Fetch(o.there, false)(c, func(c *kit.Context, _ error) { attempt(c, returnAttempts, done) })
 		})
 	}
 }
 
-// markingCommits returns the requests that commit the unmarked offsets again, as a mirror.
-func markingCommits(there, here site.Groups, topics map[string]bool) (commits []*kmsg.OffsetCommitRequest) {
+// plan returns the changes that commit the unmarked offsets again, as a mirror. A start offset of a share
+// group cannot be marked, so it is removed if the source lacks it.
+func (o *OffsetReturn) plan(here site.Groups) (changes []groupChange) {
+	o.Kept = nil
 	for name, group := range kit.InOrder(here) {
-		commit, source := kmsg.NewPtrOffsetCommitRequest(), cmp.Or(there[name], new(site.Group))
-		unused := new(kmsg.AlterShareGroupOffsetsRequest)
-		commit.Version, commit.Group = offsetCommitVersion, name
-		for place, own := range kit.InOrderOf(group.Offsets, site.Place.Compare) {
-			if _, has := source.Offsets[place]; has && topics[place.Topic] && own.Epoch != records.MirroredEpoch {
+		change := groupChange{name: name, share: group.Share, commit: map[site.Place]site.Committed{}}
+		source, hasStray := cmp.Or(o.there[name], new(site.Group)), false
+		for place, own := range group.Offsets {
+			hasDiverged, isAdopted := o.Diverged[place.Topic]
+			if !isAdopted || own.Epoch == records.MirroredEpoch {
+				continue
+			}
+			_, isThere := source.Offsets[place]
+			switch hasStray = hasStray || !isThere; {
+			case !hasDiverged && len(source.Offsets) == 0:
+			case !group.Share:
 				own.Epoch = records.MirroredEpoch
-				addCommit(commit, unused, place, own)
+				change.commit[place] = own
+			case !isThere && source.Err == nil:
+				change.commit[place] = site.Committed{Offset: noStart}
 			}
 		}
-		if len(commit.Topics) > 0 && !group.HasMembers && !group.Share {
-			commits = append(commits, commit)
+		if hasStray {
+			o.Kept = append(o.Kept, name)
+		}
+		if len(change.commit) > 0 && !group.HasMembers {
+			changes = append(changes, change)
 		}
 	}
-	return commits
+	return changes
 }
