@@ -60,7 +60,23 @@ func (v *Verify) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	return printVerified(s, results)
+	err = printVerified(s, results)
+	noteStopped(s, topics)
+	return err
+}
+
+// noteStopped names the topics for which equal records do not mean that the copy has all of the source's.
+func noteStopped(s *session.Session, topics []api.Topic) {
+	var names []string
+	for _, topic := range topics {
+		if !topic.Drill && (topic.Promoted || topic.State == api.Paused || topic.State == api.Failed) {
+			names = append(names, topic.Name)
+		}
+	}
+	if len(names) > 0 {
+		s.Note("These topics have stopped following, and their later records were not compared: %s.",
+			api.Few(names))
+	}
 }
 
 func (v *Verify) compareAll(s *session.Session, both *logs, topics []api.Topic) ([]*verified, error) {
@@ -76,6 +92,10 @@ func (v *Verify) compareAll(s *session.Session, both *logs, topics []api.Topic) 
 			result := &verified{Topic: topic.Name, Partition: p.Index, Until: p.Stable}
 			if results = append(results, result); p.Fork != nil {
 				result.Until = p.Fork.Stable
+			}
+			if topic.Drill {
+				result.Problem = "it is in a drill, and is no copy until mirror discard"
+				continue
 			}
 			if p.State == api.Unknown {
 				result.Problem = p.Problem

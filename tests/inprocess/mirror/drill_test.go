@@ -184,3 +184,20 @@ func TestEveryReplicaKeepsItsLogAtADiscard(t *testing.T) {
 		}
 	})
 }
+
+func TestVerifyCallsNoTopicOfADrillEqual(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pairWithPayments()
+		b.mirror("failover m orders --drill --yes")
+		a.write("orders", "c")
+		b.write("orders", "x")
+		b.refuses("verify m orders", "in a drill")
+		b.refuses("verify m", "in a drill", "1 of 2 partitions")
+		b.mirror("verify m payments")
+		b.mirror("discard m --yes")
+		b.expect("orders", "0:a 1:b 2:c")
+		b.mirror("pause m payments")
+		b.mirror("failover m orders --yes")
+		w.must(mentions(b.mirror("verify m"), "the same 6 records", "later records were not compared: orders, payments."))
+	})
+}
