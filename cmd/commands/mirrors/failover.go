@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -104,9 +105,14 @@ func (w *switching) saveBeyondCut() error {
 
 // printLosses names each partition that lacks records, has aborted transactions, or was not current.
 func (w *switching) printLosses() error {
+	failedOver := rules.Filter(w.topics, func(topic api.Topic) bool { return topic.FailedOver })
+	if len(failedOver) == 0 && len(w.topics) > 0 {
+		return w.Line("A promotion has made %s writable with all records of the source. Nothing is missing.",
+			countTopics(len(w.topics)))
+	}
 	table, rows := w.Table("TOPIC", "PARTITION", "FORK", "MISSING", "COMPLETE AS OF", "ABORTED"), 0
 	var oldest time.Time
-	for _, topic := range w.topics {
+	for _, topic := range failedOver {
 		for _, p := range topic.Partitions {
 			if p.Fork == nil {
 				table.Row(topic.Name, p.Index, show.Right("0"), "all", "never", "")

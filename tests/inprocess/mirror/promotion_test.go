@@ -115,3 +115,12 @@ func TestAPromotionWaitsForOffsetsInATransaction(t *testing.T) {
 		w.must(same(b.offsetOf("readers", "orders"), "2@-1"))
 	})
 }
+
+func TestAFailoverAfterAPromotionWarnsOfNoLoss(t *testing.T) {
+	run(t, func(w *world) {
+		_, b := w.pair()
+		b.mirror("promote m --yes")
+		w.must(same(b.mirror("failover m --yes"),
+			"A promotion has made 1 topic writable with all records of the source. Nothing is missing.\n"))
+	})
+}
