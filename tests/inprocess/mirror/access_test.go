@@ -123,3 +123,19 @@ func TestAddNamesEachMissingPermissionAndAccessFollows(t *testing.T) {
 		}
 	})
 }
+
+func TestCutsAreRefusedWithoutTheirPermission(t *testing.T) {
+	run(t, func(w *world) {
+		file := filepath.Join(w.t.TempDir(), "credentials.toml")
+		w.writeCredentials(file, "a-*", secret)
+		a, b := w.startGuarded("a", ""), w.startGuarded("b", file)
+		a.create("orders", 1)
+		a.setUser("mirror", secret)
+		a.allow("mirror", kadm.NewACLs().Topics("*"), kadm.OpRead, kadm.OpDescribeConfigs)
+		add := "add m --cuts --without acls,groups,users --credentials site --from " + a.seeds()
+		b.refuses(add, "--cuts", "lacks ClusterAction")
+		a.allow("mirror", kadm.NewACLs().Clusters(), kadm.OpClusterAction)
+		b.mirror(add)
+		b.awaitCut()
+	})
+}

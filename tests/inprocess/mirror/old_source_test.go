@@ -108,3 +108,10 @@ func TestASourceWithTheRequestsOfKafka21(t *testing.T) {
 		b.expect("orders", "0:a 3:b")
 	})
 }
+
+func TestCutsAreRefusedForASourceThatIsNoChronik(t *testing.T) {
+	run(t, func(w *world) {
+		w.startOld().create("orders", 1)
+		w.start("b", 1).refuses("add m --cuts --from old:9092", "--cuts would get no cut", "no Chronik")
+	})
+}

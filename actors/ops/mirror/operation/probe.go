@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
+	"github.com/chronik-go/chronik/actors/request/cuts"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -64,7 +65,7 @@ func (p *probing) run(c *kit.Context, done steps.Done) {
 		p.choose()
 		steps.InOrder(
 			p.source.DescribeConfigs(p.selected), p.findHidden, p.tryReading, p.tryACLs, p.tryUsers, p.tryGroups,
-			p.trySealing,
+			p.tryCuts, p.trySealing,
 		)(c, func(c *kit.Context, err error) {
 			if err != nil {
 				p.refuse("the source stopped answering: %v", err)
@@ -242,6 +243,23 @@ func (p *probing) tryGroups(c *kit.Context, done steps.Done) {
 			}
 			done(c, nil)
 		})
+	})
+}
+
+// tryCuts asks only for the compaction of a topic that is in no cut, so that the source holds no commit.
+func (p *probing) tryCuts(c *kit.Context, done steps.Done) {
+	if !p.mirror.Cuts {
+		done(c, nil)
+		return
+	}
+	trial := cuts.Request{Topics: []string{image.SchemasTopic}, Compaction: true}
+	p.source.Cut(c, trial, func(c *kit.Context, _ *cuts.Cut, err error) {
+		if errors.Is(err, site.ErrCutDenied) || errors.Is(err, site.ErrNoCuts) {
+			p.refuse("--cuts would get no cut: %v", err)
+		} else if err != nil {
+			p.note("The source takes no cut at the moment: %v.", err)
+		}
+		done(c, nil)
 	})
 }
 
