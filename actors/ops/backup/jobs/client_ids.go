@@ -60,7 +60,9 @@ func (r *restore) noteOldEpochs() {
 }
 
 // renames reports whether the topic gets another name.
-func (r *restore) renames() bool { return !r.takesOver && r.opts.As != "" && r.opts.As != r.opts.Topics[0] }
+func (r *restore) renames() bool {
+	return !r.takesOver && r.opts.As != "" && r.opts.As != r.opts.Topics[0]
+}
 
 // ownersSince returns how many other clusters have taken the bucket over since the backup of a topic.
 func (r *restore) ownersSince(topic *Topic) uint64 {
