@@ -244,6 +244,10 @@ var Topic = newTable(append([]Definition{
 		Doc: "Whether the controller refuses to delete the topic. Its records still expire.",
 	},
 	{
+		Name: LeaderRacks, Type: List, NoDefault: true, Hidden: true, Synonyms: []Synonym{{Name: LeaderRacks}},
+		Doc: "Racks in which the partitions have their leaders while a replica there is healthy; empty for any.",
+	},
+	{
 		Name: RegistryAccept, Type: String, NoDefault: true, Hidden: true,
 		Doc: "Makes the schema registry accept that its topic has lost records. Its problem names the value.",
 	},

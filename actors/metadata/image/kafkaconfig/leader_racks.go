@@ -1,0 +1,18 @@
+package kafkaconfig
+
+import "github.com/chronik-go/chronik/actors/metadata/image"
+
+// LeaderRacks is the topic config, and the broker config for its default, that lists the racks in which
+// partitions should have their leaders. Kafka has neither.
+const LeaderRacks = "leader.racks"
+
+// LeaderRacksOf returns the racks in which the partitions of a topic should have their leaders, or nil for any
+// rack. An empty value of the topic overrides the default of the cluster. topic may be nil for that default.
+// The configs of single brokers are ignored, since all brokers have to agree.
+func LeaderRacksOf(l Layers, topic *image.Topic) []string {
+	l.Topic, l.Broker = nil, nil
+	if topic != nil {
+		l.Topic = topic.Configs
+	}
+	return Elements(l.TopicValue(LeaderRacks))
+}
