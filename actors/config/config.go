@@ -102,6 +102,8 @@ type Topics struct {
 
 	// ProtectAll is the opposite of Kafka's config, so that the zero value allows deletion.
 	ProtectAll bool `toml:"protect_all" scope:"cluster" default:"false" help:"refuse to delete any topic; true means delete.topic.enable=false"`
+
+	LeaderRacks string `toml:"leader_racks" scope:"cluster" help:"racks in which partitions should have their leaders, separated by commas; empty for any rack. The topic config leader.racks overrides it"`
 }
 
 // Log is the table [log]: the defaults of topic configs, and the settings of retention and compaction.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
@@ -57,4 +58,23 @@ func TestSettingsOfTheClusterAreShownAndChanged(t *testing.T) {
 	sh.run(exitFailed, "topic delete orders --yes", "disabled")
 	sh.run(exitOK, "config unset delete.topic.enable")
 	sh.run(exitOK, "topic delete orders --yes")
+}
+
+func TestATopicInheritsOrOverridesTheRacksOfLeaders(t *testing.T) {
+	node := startNode(t, nil)
+	sh := shell{t: t}.with("CHRONIK_CONFIG=" + node.file)
+	shown := func() string {
+		return strings.Join(strings.Fields(sh.run(exitOK, "topic show orders --all --json")), "")
+	}
+	sh.run(exitOK, "topic create orders")
+	if text := shown(); strings.Contains(text, "leader.racks") {
+		t.Errorf("the config is shown although it is not set:\n%s", text)
+	}
+	sh.run(exitOK, "config set topics.leader_racks west,East")
+	expect(t, asFields(sh.run(exitOK, "config get leader.racks")), "topics.leader_racks East,west command")
+	expect(t, shown(), `{"key":"leader.racks","value":"East,west","default":"East,west","set":false}`)
+	for _, racks := range []string{"north", ""} {
+		sh.run(exitOK, "topic set orders leader.racks="+racks)
+		expect(t, shown(), `{"key":"leader.racks","value":"`+racks+`","default":"East,west","set":true}`)
+	}
 }

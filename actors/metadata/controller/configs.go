@@ -47,7 +47,7 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		if gaps, set := resource.current[kafkaconfig.RegistryIDGaps]; set && r.Replace {
 			next[kafkaconfig.RegistryIDGaps] = gaps // A tool that replaces all configs must not free lost ids.
 		}
-		err = kafkaconfig.ValidateBroker(next, resource.current)
+		err = checkBroker(tail, r.AllBrokers, resource.current, next)
 	}
 	if err != nil {
 		return nil, err
@@ -76,7 +76,22 @@ func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Con
 	if err := checkProtection(tail, has, next); err != nil {
 		return err
 	}
+	if err := checkLeaderRacks(tail, has, next); err != nil {
+		return err
+	}
 	return checkSchemaValidation(tail, name, has, next)
+}
+
+// checkBroker validates the dynamic configs next that would replace has, for all brokers or for one.
+func checkBroker(tail *image.Image, allBrokers bool, has, next image.Configs) error {
+	if err := kafkaconfig.ValidateBroker(next, has); err != nil {
+		return err
+	}
+	if !allBrokers && setsLeaderRacks(has, next) {
+		return refuse(protocol.InvalidConfig, "The config %s cannot be set for a single broker. Set it for all "+
+			"brokers, or for a topic.", kafkaconfig.LeaderRacks)
+	}
+	return checkLeaderRacks(tail, has, next)
 }
 
 // keepRestoreState protects the configs that a restore sets when it creates a topic. With another

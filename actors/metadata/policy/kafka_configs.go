@@ -89,6 +89,8 @@ func (r rule) unit() time.Duration {
 
 func (r rule) toKafka(value string) string {
 	switch {
+	case r.separator != "":
+		return strings.Join(elements(value, r.separator), ",")
 	case value == "true" || value == "false":
 		return strconv.FormatBool(value == "true" != (r.kafka == kafka.DeleteTopics))
 	case value == "unlimited":
@@ -99,6 +101,9 @@ func (r rule) toKafka(value string) string {
 
 // fromKafka returns a text that is no valid value as it is, for the error that its caller reports.
 func (r rule) fromKafka(key, value string) string {
+	if r.separator != "" {
+		return strings.Join(elements(value, ","), r.separator)
+	}
 	value = strings.TrimSpace(value)
 	switch number, err := strconv.ParseInt(value, 10, 64); {
 	case err != nil || r.unit() == 0:

@@ -270,7 +270,7 @@ func (v votes) support(r rule, value string) bool {
 // undoes a mistake such as a misspelled super user, for which all other nodes have to agree. It never applies
 // where a lost file would delete records or turn a protection off.
 func (v votes) recovers(r rule, others int) bool {
-	if r.separator != "" {
+	if r.separator != "" && r.stricter != nil {
 		return len(v) >= others && len(v.distinct()) == 1
 	}
 	return !r.guards

@@ -49,6 +49,8 @@ var rules = map[string]rule{
 	"topics.partitions":  {kafka: kafka.NumPartitions},
 	"topics.protect_all": {stricter: firstOf("true"), guards: true, kafka: kafka.DeleteTopics},
 
+	"topics.leader_racks": {separator: ",", kafka: kafka.LeaderRacks},
+
 	"log.segment_bytes":       {stricter: higher, kafka: "log.segment.bytes"},
 	"log.segment_time":        {stricter: higher, kafka: "log.roll.ms"},
 	"log.retention_bytes":     retention("unlimited", "log.retention.bytes"),

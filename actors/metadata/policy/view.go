@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // Metadata provides the image of a node.
@@ -106,6 +107,10 @@ func (v *View) derive(in inputs) *State {
 		s.deriveProvisional(in)
 	}
 	s.apply()
+	if stored != nil && s.Err == nil && in.caughtUp && in.image.Reads(image.SalvageFormat) {
+		// When release 0.4.0 stores the policy, it keeps the setting in the document but drops the broker config.
+		s.Unstored = s.Unstored || stored[kafka.LeaderRacks] != s.Static[kafka.LeaderRacks]
+	}
 	return s
 }
 

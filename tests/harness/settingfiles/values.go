@@ -37,6 +37,7 @@ var inheritable = map[string]Inheritable{
 	"topics.auto_create":  ordered("false", "true").as("auto.create.topics.enable", "false", "true"),
 	"topics.partitions":   unordered("2", "3").as("num.partitions", "2", "3"),
 	"topics.protect_all":  ordered("true", "false").as("delete.topic.enable", "false", "true"),
+	"topics.leader_racks": unordered("East,west", "north").as("leader.racks", "East,west", "north"),
 
 	"log.segment_bytes":       ordered("16MiB", "2MiB").as("log.segment.bytes", "16777216", "2097152"),
 	"log.segment_time":        ordered("10d", "30m").as("log.roll.ms", "864000000", "1800000"),

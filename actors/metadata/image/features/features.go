@@ -85,7 +85,8 @@ func Supported() Ranges {
 //	10      the policy of the cluster and protected topics are enforced; desired replication factors;
 //	        base terms of copies
 //	11      mirrors; the copy state of topics and partitions
-//	12      recoveries of salvaged partitions; the losses of mirrored partitions
+//	12      recoveries of salvaged partitions; the losses of mirrored partitions;
+//	        preferred racks for leaders are applied
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.

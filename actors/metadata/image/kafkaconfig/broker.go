@@ -327,7 +327,8 @@ func topicDefaults() []Definition {
 			definition := Definition{
 				Name:      synonym.Name,
 				Type:      topic.Type,
-				NoDefault: i != last,
+				NoDefault: i != last || topic.NoDefault,
+				Hidden:    topic.Hidden,
 				Effect:    topic.Effect,
 				Dynamic:   i == 0 && topic.Effect != Fixed,
 				Doc:       "Default of the topic config " + topic.Name + ". " + topic.Doc,
