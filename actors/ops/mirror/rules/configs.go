@@ -11,10 +11,10 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// clusterLocal are the configs that name nodes, backups or states of their own cluster. None is copied.
+// clusterLocal are the configs that name nodes, racks, backups or states of their cluster. None is copied.
 var clusterLocal = []string{
 	"leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
-	kafkaconfig.RemoteRestored, kafkaconfig.RestorePending, image.CopyConfig,
+	kafkaconfig.RemoteRestored, kafkaconfig.RestorePending, image.CopyConfig, kafkaconfig.LeaderRacks,
 }
 
 // recordConfigs decide which records a topic accepts and how long it keeps them. Their effective values are

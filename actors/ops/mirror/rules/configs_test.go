@@ -29,12 +29,17 @@ func checkPrinted(t *testing.T, got, want any) {
 func TestConfigsAreChosenByValueAndStayInTheirCluster(t *testing.T) {
 	source := ConfigsOf(append(describedAs(kmsg.ConfigSourceDefaultConfig, "retention.ms=-1"),
 		describedAs(kmsg.ConfigSourceDynamicTopicConfig, "internal.remote.restored=a internal.restore.pending=a "+
-			"internal.copy={} remote.storage.enable=false min.insync.replicas=3")...))
+			"internal.copy={} leader.racks=a remote.storage.enable=false min.insync.replicas=3")...))
 	here := Destination{
 		Defaults: map[string]string{kafkaconfig.RetentionMillis: "604800000"},
 		Own:      map[string]string{kafkaconfig.RemoteStorage: "true"}, Replicas: 2,
 	}
 	checkPrinted(t, here.Wanted(source), "map[min.insync.replicas:2 retention.ms:-1]")
+}
+
+func TestTheDefaultRacksOfLeadersStayInTheirCluster(t *testing.T) {
+	source := ConfigsOf(describedAs(kmsg.ConfigSourceDynamicDefaultBrokerConfig, "leader.racks=a"))
+	checkPrinted(t, Destination{}.Wanted(source), "map[]")
 }
 
 func TestTheOldLimitOfTimestampsBecomesTwo(t *testing.T) {
