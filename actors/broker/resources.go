@@ -171,6 +171,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)
 	fetch.SetAccount(sessions, r.account)
+	r.meterCrossRack(sessions)
 	r.report.Account = r.account
 	r.report.DropAbandoned = func() { fetch.DropAbandoned(sessions, r.shared.Env.Now()) }
 	r.shared = &conn.Shared{

@@ -68,6 +68,7 @@ type Peers struct {
 	table              atomic.Pointer[map[int32]*peer] // replaced, never changed
 	heartbeatScheduler heartbeatScheduler
 	dials              atomic.Uint64 // numbers the attempts of all links, so that peers can order them
+	traffic            traffic
 }
 
 // NewPeers returns a table without links.
@@ -86,6 +87,7 @@ func NewPeers(self *Self, options Options) *Peers {
 		self: self, options: options, heartbeatScheduler: heartbeatScheduler{virtual: options.Dial != nil},
 	}
 	p.table.Store(&map[int32]*peer{})
+	p.traffic.byNode.Store(&map[int32]*byteCounts{})
 	if options.Metrics != nil {
 		options.Metrics.MustRegister(collector{p})
 	}
@@ -209,7 +211,7 @@ func (p *Peers) peer(node int32) *peer { return (*p.table.Load())[node] }
 
 // add makes the peer of a new link. A rebuilt link gets a new one.
 func (p *Peers) add(node int32, link kit.Address) *peer {
-	one := &peer{node: node, link: link, health: p.options.Health}
+	one := &peer{node: node, link: link, health: p.options.Health, byteCounts: p.traffic.of(node)}
 	one.phase.Store(Waiting)
 	p.change(func(table map[int32]*peer) { table[node] = one })
 	return one
@@ -255,7 +257,8 @@ type peer struct {
 	deferredPong atomic.Uint64 // number of the newest ping of the peer that has no pong yet; 0: none
 	pings        atomic.Uint64 // pings received from the peer
 
-	drops, connects, bytesSent, bytesReceived atomic.Uint64
+	drops, connects atomic.Uint64
+	*byteCounts
 }
 
 // isAppend includes MsgProp, in which replicas without a leader pass entries on.

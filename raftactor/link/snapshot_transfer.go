@@ -39,7 +39,7 @@ func (p *Peers) CatchUp(ctx context.Context, node int32, group wal.GroupID, have
 		return nil, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	r := &remoteSnapshot{ctx: ctx, cancel: cancel, conn: conn}
+	r := &remoteSnapshot{ctx: ctx, cancel: cancel, conn: conn, counts: one.byteCounts}
 	go r.follow(s)
 	if err := r.open(p.self.Hello(), group, have); err != nil {
 		r.Close()
@@ -53,6 +53,7 @@ type remoteSnapshot struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	conn   *connection
+	counts *byteCounts
 	stream grpc.ClientStream
 	frame  wire.Frame
 	first  bool // frame holds the first chunk
@@ -73,6 +74,7 @@ func (r *remoteSnapshot) open(hello Hello, group wal.GroupID, have []byte) error
 	if err := stream.SendMsg(&request); err != nil && !errors.Is(err, io.EOF) {
 		return r.explain(err)
 	}
+	r.counts.snapshotBytes.Add(uint64(request.Size))
 	_ = stream.CloseSend() // RecvMsg returns the cause of any failure
 	err = r.receive()
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -100,6 +102,7 @@ func (r *remoteSnapshot) receive() error {
 	if err := r.stream.RecvMsg(&r.frame); err != nil {
 		return r.explain(err)
 	}
+	r.counts.snapshotBytes.Add(uint64(r.frame.Size))
 	switch items := r.frame.Items; {
 	case len(items) == 1 && items[0].Kind == wire.Chunk:
 		return nil

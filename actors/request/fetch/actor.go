@@ -353,6 +353,7 @@ func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
 			partition.SentToConsole(one.replica, one.region, one.offset)
 		default:
 			one.replica.Sent(one.region, one.offset)
+			a.sessions.shared.countCrossRack(w.limits.rack, one.region.Length)
 		}
 	}
 	c.Parent().Tell(Done{Slot: w.slot, frame: r.encode()})

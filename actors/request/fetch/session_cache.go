@@ -43,6 +43,9 @@ type Sessions struct {
 	catchUps *slotpool.Pool
 	account  *capacity.Account
 	ledger   *capacity.Ledger
+
+	rack           string // of this broker; empty if it has none
+	crossRackBytes atomic.Uint64
 }
 
 const (

@@ -57,6 +57,25 @@ func TestCatchUpBringsAllChunks(t *testing.T) {
 	})
 }
 
+func TestASnapshotCountsAsTrafficOfItsReceiverOnly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const size, overhead = 4 << 20, 16 << 10
+		a, b, _ := inMemory(t).pair(sharing(&chunks{left: 4, size: size / 4, closed: make(chan struct{})}, nil))
+		got, err := a.peers.CatchUp(t.Context(), 2, 5, []byte("have"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer got.Close()
+		for err == nil {
+			_, err = got.Next()
+		}
+		receiver, sender := link.Traffic(a.peers)[2], link.Traffic(b.peers)[1]
+		if err != io.EOF || receiver < size || receiver+sender > size+overhead {
+			t.Errorf("got %d bytes on the receiver and %d on the sender (%v), want %d once", receiver, sender, err, size)
+		}
+	})
+}
+
 func TestCatchUpTellsWhyNot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := inMemory(t)
