@@ -116,7 +116,7 @@ func (a *Actor) describeChildren() children {
 			service: link.ServiceDeadLetter, via: r.child(nameShares).Child(shares.DLQWriterName)},
 		{name: nameRefetch, stop: 18, spec: func() kit.Spec { return r.refetch }, service: link.ServiceRefetch},
 		{name: nameReconciler, stop: 19, spec: r.reconcilerSpec, service: link.ServiceReconciler,
-			only: func() bool { return r.peers != nil }},
+			only: r.report.Reconciles},
 		{name: nameRemoteFetch, stop: 15, spec: r.remoteFetchSpec, only: hasBucket},
 		{name: nameTier, stop: 14, spec: r.tierSpec, only: hasBucket},
 		{name: nameBackup, stop: 8, spec: r.backupSpec, only: hasBucket,

@@ -229,10 +229,10 @@ func (r *resources) brokersSpec() kit.Spec {
 }
 
 func (r *resources) reconcilerSpec() kit.Spec {
-	return reconciler.Spec(reconciler.Options{
+	options := reconciler.Options{
 		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.report.Controller,
 		Routes: r.routes(), Offline: r.lost.Each, DiskFailed: r.lost.DiskFailed,
-		Peers: r.peers, Table: r.table, Leaders: r.leaders, Latest: &r.report.Plan,
+		Table: r.table, Moves: r.report.Moves, Leaders: r.leaders, Latest: &r.report.Plan,
 		Disk: func() placement.Disk {
 			sum, err := r.shards.CapacityNow()
 			if err != nil { // the janitor reports the error
@@ -250,17 +250,14 @@ func (r *resources) reconcilerSpec() kit.Spec {
 				MovesPerNode: int(settings.MovesPerNode),
 			}
 		},
-		Automatic: func() image.AutomaticMoves {
-			if on, set := r.policy.Config().Reconciler.Automatic(); on {
-				return image.MovesOn
-			} else if set {
-				return image.MovesOff
-			}
-			return image.MovesUndecided
-		},
-		MoveRate: int64(cmp.Or(r.options.Config.Reconciler.MoveRate, throttle.MinMoveRate)),
-		Static:   r.report.Static, Log: r.options.Log,
-	})
+		Automatic: r.configuredMoves,
+		MoveRate:  int64(cmp.Or(r.options.Config.Reconciler.MoveRate, throttle.MinMoveRate)),
+		Static:    r.report.Static, Log: r.options.Log,
+	}
+	if r.peers != nil {
+		options.Peers = r.peers
+	}
+	return reconciler.Spec(options)
 }
 
 func (r *resources) localSpec() kit.Spec {

@@ -35,6 +35,8 @@
 //
 //	moves.properties  the moves between disks that clients have requested: see moves.go
 //
+//	pins.properties   the replicas that stay where clients have put them: see pins.go
+//
 //	NAME.copy         the second copy of meta.properties, wal.history, peers.addresses and shards.properties
 //
 //	.formatted        on a new disk in the place of a former one, until it has an identity: see shard.go

@@ -13,7 +13,7 @@ import (
 // It has no copy, since its loss costs no data.
 //
 //	version=1                 of this format
-//	move.orders-3=/disk2      a partition, and the entry of data_dirs to which its replica is to go
+//	move.orders-3=/disk2      a partition, and the entry of data_dirs or the shard to which it is to go
 const (
 	movesName    = "moves.properties"
 	movesVersion = "1"

@@ -14,6 +14,8 @@ type Space struct {
 	dir  string
 	log  string // see WithLog
 	last atomic.Pointer[view]
+	// recent is the last answer of the file system about dir, whoever has asked.
+	recent atomic.Pointer[vfs.Space]
 	// allowance is the number of bytes that followers may still take; see RefusesBatch.
 	allowance atomic.Int64
 }
@@ -51,7 +53,7 @@ func (s *Space) Low() bool { return s.last.Load().low }
 // the sorter. They could fill the disk between two checks of the janitor, so this asks the file system.
 func (s *Space) Scarce() bool {
 	v := s.last.Load()
-	disk, err := s.fsys.Free(s.dir)
+	disk, err := s.ask()
 	return v.walLacks || err == nil && disk.Free < v.reserve/2 // the janitor reports the error
 }
 
@@ -70,8 +72,25 @@ const allowanceShare = 4
 
 // Fits reports whether so many more bytes can be written without making space Low. It asks the file system.
 func (s *Space) Fits(bytes int64) bool {
-	disk, err := s.fsys.Free(s.dir)
+	disk, err := s.ask()
 	return err != nil || disk.Free-bytes >= s.Needed() // The janitor reports the error.
+}
+
+// Recent returns the newest space that is known. That includes what a copy of a replica has just written,
+// since it asks before each chunk.
+func (s *Space) Recent() vfs.Space {
+	if disk := s.recent.Load(); disk != nil {
+		return *disk
+	}
+	return vfs.Space{}
+}
+
+func (s *Space) ask() (vfs.Space, error) {
+	disk, err := s.fsys.Free(s.dir)
+	if err == nil {
+		s.recent.Store(&disk)
+	}
+	return disk, err
 }
 
 // Free returns the free bytes as of the last look.
@@ -92,7 +111,7 @@ func (s *Space) Used() int64 {
 
 // Describe returns the path of the data directory and its space now. It asks the file system.
 func (s *Space) Describe() (path string, space vfs.Space, err error) {
-	space, err = s.fsys.Free(s.dir)
+	space, err = s.ask()
 	return s.dir, space, err
 }
 
@@ -143,7 +162,7 @@ func (s *Space) look(limits Limits, wanted int64) (changed bool, err error) {
 		}
 		wanted = 0
 	}
-	disk, err := s.fsys.Free(s.dir)
+	disk, err := s.ask()
 	if err != nil {
 		return false, err
 	}

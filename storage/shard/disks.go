@@ -56,6 +56,16 @@ func (d Disk) Space() (space *janitor.Space, failure error) {
 	return space, nil
 }
 
+// Recent returns the least space that the shards of an open disk have recently seen.
+func (d Disk) Recent() (least vfs.Space) {
+	for _, shard := range d.Shards {
+		if seen := shard.Space.Recent(); least.Total == 0 || seen.Total > 0 && seen.Free < least.Free {
+			least = seen
+		}
+	}
+	return least
+}
+
 // Offline returns why the disk has failed or hangs, or nil.
 func (d Disk) Offline() (err error) {
 	for _, shard := range d.Shards {

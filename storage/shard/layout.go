@@ -32,8 +32,14 @@ func (s Site) Path() string {
 	if s.Number == 0 {
 		return s.Disk
 	}
-	return filepath.Join(s.Disk, "shard-"+strconv.Itoa(s.Number))
+	return s.Name()
 }
+
+// Name is how an operator names the shard apart from its disk. It is the Path, except for shard 0.
+func (s Site) Name() string { return filepath.Join(s.Disk, "shard-"+strconv.Itoa(s.Number)) }
+
+// IsIn reports whether dir is the disk or the Name of the shard.
+func (s Site) IsIn(dir string) bool { return dir == s.Disk || dir == s.Name() }
 
 // Layout finds the further shards of a node, from its settings and from the records of its data directory.
 // The first shard of a disk is opened before the others, so none is created on a disk that is not mounted.

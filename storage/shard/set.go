@@ -100,6 +100,9 @@ func (s *Set) All() []*Shard { return s.all }
 // Unopened returns the shards that could not be opened. Each has a Failure.
 func (s *Set) Unopened() []*Shard { return s.unopened }
 
+// Several reports whether the node has more than one shard, opened or not. Any goroutine may call it.
+func (s *Set) Several() bool { return len(s.all)+len(s.unopened) > 1 }
+
 // FailedAlone returns those of Unopened that have failed on a disk that works, and have not been deleted
 // since. Only the data directory has any. Any goroutine may call it.
 func (s *Set) FailedAlone(disk string) []*Shard {
@@ -130,14 +133,14 @@ type Replica struct {
 	Adopts bool
 	// AtHome keeps a new replica in the data directory.
 	AtHome bool
-	// Allowed limits the shards for a new replica, unless it allows none. It may be nil.
-	Allowed func(*Shard) bool
 }
 
-// Place returns the shard of a replica, and chooses one if it is new. The replica may start only after Save.
+// Keeps returns the shard on which a replica has to be, or nil if the caller may choose one. The replica may
+// start only after Assign and Save.
+//
 // A replica stays where an earlier one of its group or of a former group is, since it may use that log.
 // It leaves an offline shard only if it has a new id and adopts no log: otherwise it would start empty.
-func (s *Set) Place(r Replica) *Shard {
+func (s *Set) Keeps(r Replica) *Shard {
 	if s.places == nil {
 		return s.Home()
 	}
@@ -153,33 +156,9 @@ func (s *Set) Place(r Replica) *Shard {
 		shard = nil
 	}
 	if shard == nil && r.AtHome {
-		shard = s.Home()
-	} else if shard == nil {
-		shard = slices.MinFunc(s.candidates(r.Allowed), s.compare)
+		return s.Home()
 	}
-	s.Assign(r.Group, r.ID, shard)
 	return shard
-}
-
-func (s *Set) candidates(allowed func(*Shard) bool) []*Shard {
-	if allowed == nil || !slices.ContainsFunc(s.all, allowed) {
-		return s.all
-	}
-	return slices.DeleteFunc(slices.Clone(s.all), func(shard *Shard) bool { return !allowed(shard) })
-}
-
-// compare orders the shards by their fitness for a new replica. Of equally fit ones, those with the lowest
-// number come first, so that the first replicas go to different disks.
-func (s *Set) compare(a, b *Shard) int {
-	rank := func(unfit bool) int {
-		if unfit {
-			return 1
-		}
-		return 0
-	}
-	return cmp.Or(rank(a.Offline() != nil)-rank(b.Offline() != nil),
-		rank(a.Surplus)-rank(b.Surplus), rank(a.Space.Low())-rank(b.Space.Low()),
-		s.replicas[a]-s.replicas[b], a.Number-b.Number)
 }
 
 // Assign says that a replica is on a shard. That is durable after the next Save.

@@ -88,6 +88,14 @@ func PlanSummary(p *admin.Plan) []string {
 	return lines
 }
 
+// PlannedDiskState returns the state of a disk in a plan.
+func PlannedDiskState(disk reconciler.Disk) string {
+	if disk.Cordoned {
+		return admin.DirCordoned
+	}
+	return admin.DirOnline
+}
+
 // MoveChange says what a move changes, such as "replica from node 1 to node 4".
 func MoveChange(m reconciler.Move) string {
 	what, from, to := "replica", nodesOnlyIn(m.From, m.To), nodesOnlyIn(m.To, m.From)
@@ -95,6 +103,8 @@ func MoveChange(m reconciler.Move) string {
 		what = m.Kind
 	}
 	switch {
+	case m.Kind == reconciler.ShardMove:
+		return fmt.Sprintf("replica on node %s from %s to %s", nodesOnlyIn(m.To, nil), m.FromDir, m.ToDir)
 	case from != "" && to != "":
 		return what + " from node " + from + " to node " + to
 	case to != "":
@@ -125,6 +135,8 @@ var reasons = map[string]string{
 	image.ForDisk.String():    "a disk is too full",
 	image.ForBalance.String(): "the load is uneven",
 	image.ForGrowth.String():  "it has too few replicas",
+
+	image.ForLeaderRacks.String(): "its topic prefers racks for its leaders",
 }
 
 // MoveReason says why a move is made.

@@ -30,6 +30,7 @@ type reconcilerShown struct {
 	Summary, Problems, Warnings []string
 
 	Nodes    list[plannedNode]
+	Disks    list[plannedDisk]
 	Moves    list[plannedMove]
 	Unlisted int // further moves
 }
@@ -37,6 +38,11 @@ type reconcilerShown struct {
 type plannedNode struct {
 	reconciler.Node
 	Text, Mood string
+}
+
+type plannedDisk struct {
+	reconciler.Disk
+	State string
 }
 
 type plannedMove struct {
@@ -86,6 +92,7 @@ func showReconciler(v *pageRequest) (any, error) {
 	}
 	shown.Unlisted = p.Running + p.Waiting + p.Held - len(planned)
 	shown.Nodes = tableOf(v, "nodes", nodes, plannedNodeColumns()...)
+	shown.Disks = plannedDisks(v, p.Disks)
 	shown.Moves = tableOf(v, "moves", planned, plannedMoveColumns()...)
 	return shown, nil
 }
@@ -110,6 +117,22 @@ func plannedNodeColumns() []column[plannedNode] {
 		}),
 		plainColumn[plannedNode]("Actions"),
 	}
+}
+
+func plannedDisks(v *pageRequest, disks []reconciler.Disk) list[plannedDisk] {
+	var rows []plannedDisk
+	for _, disk := range disks {
+		rows = append(rows, plannedDisk{disk, show.PlannedDiskState(disk)})
+	}
+	return tableOf(v, "disks", rows,
+		numberColumn("node", "Node", func(d plannedDisk) int32 { return d.Node }).ascending().left().byDefault(),
+		textColumn("path", "Path", func(d plannedDisk) string { return d.Path }),
+		textColumn("state", "State", func(d plannedDisk) string { return d.State }),
+		numberColumn("replicas", "Replicas", func(d plannedDisk) int { return d.Replicas }),
+		numberColumn("size", "Local size", func(d plannedDisk) int64 { return d.Bytes }),
+		numberColumn("leaders", "Leaders", func(d plannedDisk) int { return d.Leaders }),
+		numberColumn("disk", "Disk", func(d plannedDisk) int { return d.Percent }),
+	)
 }
 
 func plannedMoveColumns() []column[plannedMove] {

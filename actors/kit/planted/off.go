@@ -31,6 +31,8 @@ const (
 	CommitBatchStart     = false
 	RepairByDropping     = false
 	BalanceAcrossRacks   = false
+	ReserveNoBytes       = false
+	OvershootShards      = false
 	HideHungActors       = false
 	HideToleratedCauses  = false
 

@@ -79,6 +79,10 @@ var (
 	RepairByDropping bool
 	// BalanceAcrossRacks has the planner ignore racks when it balances, so that it keeps undoing its own moves.
 	BalanceAcrossRacks bool
+	// ReserveNoBytes has the planner judge a disk by its free space, without the replicas that are on their way.
+	ReserveNoBytes bool
+	// OvershootShards has the planner move a replica to any shard with less load, even if that has more then.
+	OvershootShards bool
 	// DefaultsReplacePolicy has a node that does not name a setting reset it to the default for the cluster.
 	DefaultsReplacePolicy bool
 	// HideHungActors has a node leave its hung actors out of its health.

@@ -35,7 +35,11 @@ func (p *Planner) placeTopic(tail *image.Image, r CreateTopic) ([]*metadatapb.As
 	if partitions > MaxPartitions {
 		return nil, refuse(protocol.PolicyViolation, "Excessively large number of partitions per request.")
 	}
-	return p.place(tail, int(partitions), int(replicas))
+	topic := &image.Topic{Name: r.Name, Configs: image.Configs{}}
+	if racks := r.Configs[kafkaconfig.LeaderRacks]; racks != nil {
+		topic.Configs[kafkaconfig.LeaderRacks] = *racks
+	}
+	return p.place(tail, topic, int(partitions), int(replicas))
 }
 
 // placeMore assigns brokers to the new partitions of a topic. Their replication factor is the size of
@@ -45,7 +49,7 @@ func (p *Planner) placeMore(tail *image.Image, t *image.Topic, r CreatePartition
 ) ([]*metadatapb.Assignment, error) {
 	replicas, current := len(t.Partitions[0].Target()), len(t.Partitions)
 	if !r.Assigned {
-		return p.place(tail, int(r.Count)-current, replicas)
+		return p.place(tail, t, int(r.Count)-current, replicas)
 	}
 	assignments := make([]*metadatapb.Assignment, 0, len(r.Assignments))
 	for _, brokers := range r.Assignments {
@@ -149,8 +153,9 @@ func (p *Planner) ring(tail *image.Image) *placement.Ring {
 	return placement.NewRing(tail, p.observe)
 }
 
-// place chooses the brokers of new partitions.
-func (p *Planner) place(tail *image.Image, count, replicas int) ([]*metadatapb.Assignment, error) {
+// place chooses the brokers of new partitions of a topic, of which it needs only the configs.
+func (p *Planner) place(tail *image.Image, topic *image.Topic, count, replicas int,
+) ([]*metadatapb.Assignment, error) {
 	const unable = "Unable to replicate the partition %d time(s): "
 	ring := p.ring(tail)
 	switch registered := len(tail.Brokers()); {
@@ -164,6 +169,7 @@ func (p *Planner) place(tail *image.Image, count, replicas int) ([]*metadatapb.A
 		return nil, refuse(protocol.InvalidReplicationFactor, unable+
 			"Only %d broker(s) remain, because the others are being removed from the cluster.", replicas, ring.Len())
 	}
+	ring.PreferRacks(kafkaconfig.LeaderRacksOf(p.layers(tail), topic))
 	assignments := make([]*metadatapb.Assignment, count)
 	for i, brokers := range ring.Place(count, replicas) {
 		assignments[i] = &metadatapb.Assignment{Brokers: brokers}

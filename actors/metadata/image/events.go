@@ -58,7 +58,9 @@ type ReassignmentsPlanned struct {
 }
 
 // PlacementAltered says that the state of a node, or a switch of the reconciler, has changed.
-type PlacementAltered struct{}
+type PlacementAltered struct {
+	Unpinned bool // What was placed by hand is released. The answer to a forwarded request does not have it.
+}
 
 // TopicCreated says that there is a new topic.
 type TopicCreated struct{ Topic *Topic }

@@ -78,15 +78,16 @@ const (
 	ForRacks
 	ForDisk
 	ForBalance
-	ForGrowth // the partition has fewer replicas than it should
+	ForGrowth      // the partition has fewer replicas than it should
+	ForLeaderRacks // its topic prefers certain racks for its leaders
 )
 
 // String returns the name of the reason.
 func (r Reason) String() string {
-	if r > ForGrowth {
+	if r > ForLeaderRacks {
 		return "unknown"
 	}
-	return [...]string{"manual", "repair", "drain", "racks", "disk", "balance", "growth"}[r]
+	return [...]string{"manual", "repair", "drain", "racks", "disk", "balance", "growth", "leaders"}[r]
 }
 
 // StateOf returns the state of a node. A node that has yet to register, for the first time or again, is
@@ -144,7 +145,7 @@ func (i *Image) alterPlacement(c *metadatapb.AlterPlacement) (Event, error) {
 		i.desireReplicas(factors)
 	}
 	i.placementVersion = i.version
-	return PlacementAltered{}, nil
+	return PlacementAltered{Unpinned: c.GetUnpin()}, nil
 }
 
 // OtherTopics stands for all topics that a command with desired replication factors does not name.

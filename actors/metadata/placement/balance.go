@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -21,6 +22,7 @@ const (
 //	not balancing  the replicas are very uneven      balancing starts
 //	not balancing  the leaders are very uneven       the leaders are evened out, in this round
 //	balancing      a move would help, or is running  replicas move
+//	on request     a node moves between its shards   nothing
 //	balancing      otherwise                         the leaders are evened out, and balancing ends
 func (m *model) balance() image.Balancing {
 	state := m.Image.Balancing()
@@ -41,7 +43,7 @@ func (m *model) balance() image.Balancing {
 	for near := otherRack; near <= nearest && state != image.NotBalancing && len(m.moves) == 0; near++ {
 		m.replicaBalancer(near).run()
 	}
-	if len(m.moves) > 0 || m.moving() {
+	if len(m.moves) > 0 || m.moving() || state == image.BalancingOnRequest && m.rearranging() {
 		return state
 	}
 	leaders := m.leaderBalancer()
@@ -49,6 +51,10 @@ func (m *model) balance() image.Balancing {
 		leaders.run()
 	}
 	if m.full() {
+		return state
+	}
+	m.evenOutRacks()
+	if slices.ContainsFunc(m.moves, func(move Move) bool { return move.Kind == Replicas }) {
 		return state
 	}
 	return image.NotBalancing
@@ -75,6 +81,11 @@ func (m *model) moving() bool {
 	return false
 }
 
+// rearranging reports whether a node is still evening out its shards.
+func (m *model) rearranging() bool {
+	return slices.ContainsFunc(m.nodes, func(n *node) bool { return n.usable() && n.Rearranging })
+}
+
 // replicaBalancer evens out the bytes and the number of replicas.
 //
 // A move from a node that has received a replica in this plan, or to one that has given one away, may help
@@ -92,9 +103,8 @@ func (m *model) replicaBalancer(near towardsWitness) *balancer {
 			if p.move != 0 && depends(from, to) { // it would defer the move that the partition has already
 				return false
 			}
-			// If all disks are nearly full, a node that is no fuller than the others still takes its share.
-			return p.keepsSpread(from, to, near) && to.fits(p) && !to.impaired() &&
-				(m.hasRoom(to, p) || to.percent(p.Bytes) <= from.percent(0)+1)
+			return p.keepsSpread(from, to, near) && !to.impaired() && p.keepsRacks(from, to) &&
+				!p.pinnedOn(from) && p.hasSpaceToBalance(from, to)
 		},
 		move: func(p *partition, from, to *node) {
 			p.deferred = p.deferred || depends(from, to)
@@ -104,6 +114,14 @@ func (m *model) replicaBalancer(near towardsWitness) *balancer {
 	})
 }
 
+// hasSpaceToBalance reports whether a node has the space to take a replica for the sake of balance. If all
+// disks are nearly full, one that is no fuller than the source still takes its share.
+func (p *partition) hasSpaceToBalance(from, to *node) bool {
+	v := to.volumeFor(p.Bytes)
+	return v.hasRoom(p.Bytes) ||
+		v.keepsLimit(p.Bytes) && v.percent(p.Bytes) <= cmp.Or(p.volumeOn(from), from.volumeFor(0)).percent(0)+1
+}
+
 // leaderBalancer evens out the traffic and the number of preferred leaders.
 func (m *model) leaderBalancer() *balancer {
 	return m.newBalancer(dimension{
@@ -111,17 +129,17 @@ func (m *model) leaderBalancer() *balancer {
 		share:   func(n *node) *share { return &n.leaders },
 		weight:  func(p *partition) int64 { return p.Traffic },
 		holders: func(p *partition) []*node { return p.replicas[:1] },
-		allowed: func(p *partition, _, to *node) bool {
-			return to.Fitness == Fit && slices.Contains(p.replicas, to)
+		allowed: func(p *partition, from, to *node) bool {
+			return to.Fitness == Fit && slices.Contains(p.replicas, to) && p.keepsRacks(from, to)
 		},
-		move: func(p *partition, _, to *node) { m.prefer(p, to) },
+		move: func(p *partition, _, to *node) { m.prefer(p, to, image.ForBalance) },
 	})
 }
 
 // prefer makes the replica on a node the preferred leader of its partition.
-func (m *model) prefer(p *partition, leader *node) {
+func (m *model) prefer(p *partition, leader *node, reason image.Reason) {
 	next := slices.Clone(p.replicas)
 	next[slices.Index(next, leader)] = next[0]
 	next[0] = leader
-	m.assign(p, next, Leader, image.ForBalance)
+	m.assign(p, next, Leader, reason)
 }

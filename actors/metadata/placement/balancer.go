@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // A balancer evens out one dimension, replicas or leaders, in which each node has a weight (bytes or traffic)
@@ -196,8 +197,7 @@ func (b *balancer) candidatesOf(n *node) []*partition {
 		}
 		keys := make([]keyed, len(list))
 		for at, p := range list {
-			const golden = 0x9e3779b97f4a7c15
-			keys[at] = keyed{b.weight(p), (uint64(p.Group) + uint64(n.id)<<20) * golden, p}
+			keys[at] = keyed{b.weight(p), shuffle(p.Group, n.id), p}
 		}
 		slices.SortFunc(keys, func(x, y keyed) int {
 			if x.weight != y.weight {
@@ -210,4 +210,10 @@ func (b *balancer) candidatesOf(n *node) []*partition {
 		}
 	}
 	return b.candidates[n]
+}
+
+// shuffle gives the partitions of a node a pseudo-random order.
+func shuffle(group wal.GroupID, node int32) uint64 {
+	const golden = 0x9e3779b97f4a7c15
+	return (uint64(group) + uint64(node)<<20) * golden
 }

@@ -5,90 +5,199 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
-const (
-	// diskMargin is how many percentage points a destination has to stay below Settings.DiskPercent, so that a
-	// replica does not have to move again soon.
-	diskMargin = 5
-	// negligible is the part of a disk below which moving a replica does not relieve it.
-	negligible = 1e-5
-)
+// This file keeps track of the disk of each replica, in the plan for the cluster.
 
-// used returns the bytes that the disk of a node will hold when the moves are complete.
-func (n *node) used() int64 { return n.Disk.Total - n.Disk.Free - n.Disk.Replicas + n.replicas.weight }
+// Place says on which of Node.Disks a replica is, or is expected.
+type Place struct {
+	Node     int32
+	Disk, To uint16 // indexes; To is that of Disk unless the replica moves
+	Moving   bool   // the node copies it to another shard
+	Mobility Mobility
+}
 
-// percent returns how full the disk will be with more bytes, or 0 if the disk is unknown.
-func (n *node) percent(more int64) float64 {
-	if n.Disk.Total == 0 {
-		return 0
+// Arrival tells a node with several shards about a replica that it has yet to copy.
+type Arrival struct {
+	Bytes int64  `json:"bytes"`
+	Disk  string `json:"disk,omitempty"` // on which the plan has reserved them; "" if it has not
+}
+
+// Arrivals are those of one node.
+type Arrivals map[wal.GroupID]Arrival
+
+// nodeDisks is the space of a node.
+type nodeDisks struct {
+	byDisk   []*volume // for each of Node.Disks
+	volumes  []*volume // each once
+	open     []*volume // those that take replicas
+	emptiest *volume   // of open; nil if it has to be found again
+}
+
+func newNodeDisks(n Node, limit int) (d nodeDisks) {
+	if d.byDisk = newVolumes(n.Disks, limit); len(n.Disks) == 0 {
+		d.byDisk = newVolumes([]Disk{n.Disk}, limit)
 	}
-	return 100 * float64(n.used()+more) / float64(n.Disk.Total)
-}
-
-// fits reports whether a node would still take records with a replica of the partition. The space of the
-// replicas that move away is not free yet.
-func (n *node) fits(p *partition) bool {
-	return n.Disk.Total == 0 || p.Bytes+n.Disk.Reserve <= min(n.Disk.Free, n.Disk.Total-n.used())
-}
-
-// hasRoom reports whether a node would stay well below the limit with a replica of the partition.
-func (m *model) hasRoom(n *node, p *partition) bool {
-	return n.Disk.Total == 0 || n.percent(p.Bytes) <= float64(m.DiskPercent-diskMargin)
-}
-
-// relieveDisks moves replicas from the disks above the limit to nodes with room.
-func (m *model) relieveDisks() {
-	candidates := make(map[*node][]*partition)
-	var tooFull []*node
-	for _, n := range m.nodes {
-		if n.usable() && n.percent(0) > float64(m.DiskPercent) {
-			tooFull, candidates[n] = append(tooFull, n), nil
+	for _, v := range d.byDisk {
+		if !slices.Contains(d.volumes, v) {
+			d.volumes = append(d.volumes, v)
 		}
 	}
-	if len(tooFull) == 0 {
+	d.open = slices.DeleteFunc(slices.Clone(d.volumes), func(v *volume) bool { return v.Closed })
+	if len(d.open) == 0 { // A node takes its replicas even if all of its disks are cordoned.
+		d.open = d.volumes
+	}
+	return d
+}
+
+// placeOn returns the place of the partition's replica on a node, or nil if that is not known.
+func (p *partition) placeOn(n *node) *Place {
+	for at := range p.Places {
+		if p.Places[at].Node == n.id {
+			return &p.Places[at]
+		}
+	}
+	return nil
+}
+
+// volumeOn returns the volume on which a replica is when the moves are complete. It returns nil if a node
+// with several shards has not reported the replica, because it is empty or its disk has failed.
+func (p *partition) volumeOn(n *node) *volume {
+	if len(n.Disks) == 0 {
+		return n.volumes[0]
+	}
+	if place := p.placeOn(n); place != nil {
+		return n.byDisk[place.To]
+	}
+	return nil
+}
+
+// countOnDisk adds a stored replica to its volume, and reports whether that is known.
+func (p *partition) countOnDisk(n *node, stays bool) bool {
+	v := p.volumeOn(n)
+	switch {
+	case v == nil:
+		return false
+	case stays:
+		v.staying += p.Bytes
+	default:
+		v.leaving += p.Bytes
+	}
+	if len(n.Disks) > 0 {
+		if place := p.placeOn(n); place.Moving {
+			n.byDisk[place.Disk].leaving += p.Bytes
+		}
+	}
+	return true
+}
+
+// volumeFor returns the volume on which a node would put a new replica. The replica may not fit there.
+func (n *node) volumeFor(bytes int64) *volume {
+	if n.emptiest == nil {
+		n.emptiest = slices.MinFunc(n.open, func(a, b *volume) int {
+			return cmp.Compare(a.percentOf(a.peak()), b.percentOf(b.peak()))
+		})
+	}
+	if len(n.open) == 1 || n.emptiest.hasRoom(bytes) {
+		return n.emptiest
+	}
+	return slices.MinFunc(n.open, func(a, b *volume) int {
+		return cmp.Or(a.tightness(bytes)-b.tightness(bytes),
+			cmp.Compare(a.percentOf(a.peak()+bytes), b.percentOf(b.peak()+bytes)))
+	})
+}
+
+func (n *node) fits(p *partition) bool { return n.volumeFor(p.Bytes).fits(p.Bytes) }
+
+func (n *node) hasRoom(p *partition) bool { return n.volumeFor(p.Bytes).hasRoom(p.Bytes) }
+
+// reserve counts a new replica on the volume that suits it.
+func (p *partition) reserve(n *node) {
+	v := n.volumeFor(p.Bytes)
+	if v.staying, n.emptiest = v.staying+p.Bytes, nil; len(n.Disks) == 0 {
 		return
 	}
-	for p := range m.each {
-		for _, n := range p.replicas {
-			if list, is := candidates[n]; is && float64(p.Bytes) > negligible*float64(n.Disk.Total) && p.movable() {
-				candidates[n] = append(list, p)
+	at := uint16(slices.Index(n.byDisk, v))
+	p.forgetPlace(n)
+	p.Places = append(p.Places, Place{Node: n.id, Disk: at, To: at})
+}
+
+// forgetPlace copies the places, which belong to the caller of Reconcile.
+func (p *partition) forgetPlace(n *node) {
+	p.Places = slices.DeleteFunc(slices.Clone(p.Places), func(place Place) bool { return place.Node == n.id })
+}
+
+// followOnDisks moves the bytes of a partition to the nodes in next.
+func (p *partition) followOnDisks(next []*node) {
+	shift := func(n *node, bytes int64) {
+		if v := p.volumeOn(n); v != nil {
+			v.staying, n.emptiest = v.staying+bytes, nil
+			if _, stored := p.ReplicaOn(n.id); stored {
+				v.leaving -= bytes
 			}
 		}
 	}
-	slices.SortStableFunc(tooFull, func(a, b *node) int { return cmp.Compare(b.percent(0), a.percent(0)) })
-	for _, n := range tooFull {
-		m.relieve(n, candidates[n])
-		if !m.full() && n.percent(0) > float64(m.DiskPercent) {
-			m.addObstacle(n.id, "the disk of node %d stays %.0f %% full, because no further replica can move to a "+
-				"node with room; add a node or disk space, or shorten the retention", n.id, n.percent(0))
-			m.obstacles[len(m.obstacles)-1].Disk = true
+	for _, n := range p.replicas {
+		if !slices.Contains(next, n) {
+			shift(n, -p.Bytes)
+		}
+	}
+	for _, n := range next {
+		switch _, stored := p.ReplicaOn(n.id); {
+		case slices.Contains(p.replicas, n):
+		case stored:
+			shift(n, p.Bytes)
+		default:
+			p.reserve(n)
 		}
 	}
 }
 
-// relieve moves the largest replicas that other nodes have room for, until a disk is below the limit.
-func (m *model) relieve(from *node, candidates []*partition) {
-	var roomy []*node
-	for _, n := range m.nodes {
-		if n.usable() && !n.impaired() && n.Disk.Total > 0 && m.hasRoom(n, &partition{}) {
-			roomy = append(roomy, n)
-		}
+// pinnedOn reports whether an operator has put the replica on a node on its disk.
+func (p *partition) pinnedOn(n *node) bool {
+	place := p.placeOn(n)
+	return place != nil && place.Mobility == Pinned
+}
+
+// catchesUpOn reports whether the replica on a node is being copied.
+func (p *partition) catchesUpOn(n *node) bool {
+	return slices.Contains(image.BrokersOf(p.Adding), n.id) || slices.Contains(p.Learners, n.id)
+}
+
+// expect notes that a node has yet to copy a replica. That matters only to a node with several shards.
+func (m *model) expect(p *partition, n *node, reserved bool) {
+	if len(n.Disks) == 0 || !slices.ContainsFunc(n.volumes, func(v *volume) bool { return v.notices(p.Bytes) }) {
+		return
 	}
-	slices.SortStableFunc(candidates, func(a, b *partition) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	for _, p := range candidates {
-		if m.full() || from.percent(0) <= float64(m.DiskPercent) {
-			return
+	arrival := Arrival{Bytes: p.Bytes}
+	if v := p.volumeOn(n); v != nil && reserved {
+		arrival.Disk = v.Path
+	}
+	if m.arrivals[n.id] == nil {
+		m.arrivals[n.id] = Arrivals{}
+	}
+	m.arrivals[n.id][p.Group] = arrival
+}
+
+// listArrivals returns the replicas that are being copied, are offline, or belong to a move that starts.
+func (m *model) listArrivals() map[int32]Arrivals {
+	if !slices.ContainsFunc(m.nodes, func(n *node) bool { return len(n.Disks) > 0 }) {
+		return nil
+	}
+	m.arrivals = make(map[int32]Arrivals)
+	for index := range m.partitions {
+		p := &m.partitions[index]
+		if p.move+len(p.Adding)+len(p.Learners)+len(p.offline) == 0 {
+			continue
 		}
-		var to *node
-		for _, n := range roomy {
-			if (to == nil || n.percent(0) < to.percent(0)) && m.hasRoom(n, p) && n.fits(p) &&
-				p.keepsSpread(from, n, sameRack) {
-				to = n
+		starts := p.move > 0 && m.moves[p.move-1].Start
+		for _, n := range p.replicas {
+			_, stored := p.ReplicaOn(n.id)
+			if !stored && starts || p.catchesUpOn(n) || slices.Contains(p.offline, n) {
+				m.expect(p, n, starts || !slices.Contains(p.offline, n))
 			}
 		}
-		if to != nil && p.move == 0 {
-			m.replace(p, from, to, image.ForDisk)
-		}
 	}
+	return m.arrivals
 }

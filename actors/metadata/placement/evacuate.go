@@ -20,6 +20,7 @@ type blocked struct {
 const (
 	noLeader = iota
 	noDestination
+	noRoom
 	noReplicaIDs
 	destinationDown
 	causeCount
@@ -56,7 +57,10 @@ func (m *model) evacuate() {
 				block(n, noLeader, p)
 			case !p.CanMove():
 				block(n, noReplicaIDs, p)
-			case !m.moveOff(p, n, reason, n.FewerReplicas):
+			case m.moveOff(p, n, reason, n.FewerReplicas):
+			case m.waitsForRoom(p):
+				block(n, noRoom, p)
+			default:
 				block(n, noDestination, p)
 			}
 		}
@@ -68,10 +72,21 @@ func (m *model) evacuate() {
 	}
 }
 
+// findRoom is the advice for replicas that no disk has room for.
+const findRoom = "so add or replace a disk, add a node, or shorten the retention"
+
+// waitsForRoom reports whether a node would take a replica of a partition if it had the space.
+func (m *model) waitsForRoom(p *partition) bool {
+	return slices.ContainsFunc(m.nodes, func(n *node) bool {
+		return n.eligible() && !slices.Contains(p.replicas, n) && !p.shuns(n) && !n.fits(p)
+	})
+}
+
 func (m *model) reportBlocked(n *node, causes *[causeCount]blocked) {
 	texts := [...]string{
 		noLeader:        "their partitions have no leader",
 		noDestination:   "no other node is active, has room and lacks them",
+		noRoom:          "no other node is active, has room and lacks them; they wait for room, " + findRoom,
 		noReplicaIDs:    "their partitions have used up their replica ids; copy the records to a new topic",
 		destinationDown: "the node that is to take them is unreachable",
 	}
@@ -121,8 +136,8 @@ func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer boo
 		leaders := func(n *node) int { return n.leaders.count - oneIf(n == p.replicas[0]) }
 		m.prefer(p, slices.MinFunc(p.replicas, func(a, b *node) int {
 			return cmp.Or(oneIf(!a.usable())-oneIf(!b.usable()), cmp.Compare(a.Fitness, b.Fitness),
-				leaders(a)-leaders(b))
-		}))
+				oneIf(p.prefers(b))-oneIf(p.prefers(a)), leaders(a)-leaders(b))
+		}), reason)
 	}
 	return true
 }

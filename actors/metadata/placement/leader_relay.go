@@ -19,7 +19,7 @@ func (b *balancer) relay() bool {
 		}
 		for at, first := range b.candidatesOf(from) {
 			for _, via := range first.replicas[1:] {
-				if via.excluded || via.Fitness != Fit {
+				if via.excluded || via.Fitness != Fit || first.prefers(from) {
 					continue
 				}
 				if next, to := b.secondMove(from, via, first); to != nil {
@@ -44,6 +44,9 @@ func (b *balancer) secondMove(from, via *node, first *partition) (second *partit
 	}
 	least := -stopTolerance.relative * stopTolerance.relative
 	for _, p := range b.candidatesOf(via) {
+		if p.prefers(via) {
+			continue
+		}
 		given, passed := b.weight(first), b.weight(p)
 		for _, n := range p.replicas[1:] {
 			change := growth(from, -given, -1) + growth(n, passed, 1)

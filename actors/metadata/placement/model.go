@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // model is the cluster as it will be when the running and the planned moves are complete.
@@ -16,18 +17,27 @@ type model struct {
 	partitions []partition
 	meanBytes  float64 // of a replica
 	repairs    bool    // the replicas on failed nodes may be replaced now
+	unplaced   []unplacedReplica
 
 	limit     int // of moves
 	moves     []Move
 	moved     []*partition // the partition of each move
 	obstacles []Obstacle
 	learning  map[int32]int // see startsRenewal
+	arrivals  map[int32]Arrivals
+}
+
+// unplacedReplica is a replica that has to catch up, and whose node has not said on which disk.
+type unplacedReplica struct {
+	partition int // an index
+	node      *node
 }
 
 // node is a registered broker.
 type node struct {
 	Node
 	image.Lifecycle
+	nodeDisks
 	id       int32
 	rack     int  // see rackNumbers
 	excluded bool // see image.Image.Excluded
@@ -35,6 +45,8 @@ type node struct {
 	replicas  share // weighted by bytes
 	leaders   share // preferred leaders, weighted by traffic
 	witnesses int
+	rackLed   int          // the preferred leaders whose topics prefer its rack
+	inRack    *rackLeaders // the same for its rack
 
 	hostsReplicas, hostsWitnesses bool // now, including those that are moving away
 }
@@ -51,6 +63,7 @@ type partition struct {
 	*image.Partition
 	Load
 	topic    *image.Topic
+	racks    []bool  // see racksOf
 	replicas []*node // the preferred leader first
 	offline  []*node // the nodes whose replicas are in Input.Offline
 	witness  *node   // nil if there is none, or if its broker was unregistered
@@ -67,21 +80,43 @@ func newModel(in Input, limit int) *model {
 		if n.excluded = in.Image.Excluded(n.id); n.Unstored != nil {
 			n.Lifecycle = *n.Unstored
 		}
+		n.nodeDisks, n.inRack = newNodeDisks(n.Node, in.DiskPercent), new(rackLeaders)
 		m.nodes, m.byID[n.id] = append(m.nodes, n), n
-	}
-	m.partitions = make([]partition, 0, in.Image.PartitionCount())
-	for topic := range in.Image.Topics() {
-		for index := range topic.Partitions {
-			m.addPartition(topic, &topic.Partitions[index])
+		if n.inRack = m.nodes[rack].inRack; n.mayLead() {
+			n.inRack.nodes = append(n.inRack.nodes, n)
 		}
 	}
-	m.meanBytes /= float64(max(len(m.partitions), 1))
+	m.addPartitions()
 	return m
 }
 
+func (m *model) addPartitions() {
+	m.partitions = make([]partition, 0, m.Image.PartitionCount())
+	defaultRacks := m.racksOf(nil)
+	for topic := range m.Image.Topics() {
+		racks := defaultRacks
+		if _, own := topic.Configs[kafkaconfig.LeaderRacks]; own {
+			racks = m.racksOf(topic)
+		}
+		for index := range topic.Partitions {
+			m.addPartition(topic, &topic.Partitions[index], racks)
+		}
+	}
+	m.meanBytes /= float64(max(len(m.partitions), 1))
+	for _, n := range m.nodes {
+		for _, v := range n.volumes {
+			v.countUnassigned()
+		}
+	}
+	for _, unplaced := range m.unplaced {
+		m.partitions[unplaced.partition].reserve(unplaced.node)
+	}
+}
+
 // addPartition adds a partition with its target replicas. A broker with a replica is always registered.
-func (m *model) addPartition(topic *image.Topic, stored *image.Partition) {
-	p := partition{Partition: stored, topic: topic, replicas: make([]*node, 0, len(stored.Replicas))}
+func (m *model) addPartition(topic *image.Topic, stored *image.Partition, racks []bool) {
+	p := partition{Partition: stored, topic: topic, racks: racks}
+	p.replicas = make([]*node, 0, len(stored.Replicas))
 	p.Leader = stored.Replicas[0].Broker()
 	if m.Load != nil {
 		p.Load = m.Load(stored.Group)
@@ -92,11 +127,19 @@ func (m *model) addPartition(topic *image.Topic, stored *image.Partition) {
 	for _, replica := range stored.Replicas {
 		n := m.byID[replica.Broker()]
 		n.hostsReplicas = true
-		if _, offline := m.Offline[Replica{stored.Group, replica}]; offline {
+		_, offline := m.Offline[Replica{stored.Group, replica}]
+		if offline {
 			p.offline = append(p.offline, n)
 		}
-		if !slices.Contains(stored.Removing, replica) {
+		if offline && m.diskFailed(&p, replica) {
+			p.forgetPlace(n)
+		}
+		stays := !slices.Contains(stored.Removing, replica)
+		if stays {
 			p.replicas = append(p.replicas, n)
+		}
+		if !p.countOnDisk(n, stays) && stays && !offline && p.catchesUpOn(n) {
+			m.unplaced = append(m.unplaced, unplacedReplica{len(m.partitions), n})
 		}
 	}
 	for _, witness := range stored.Witnesses() {
@@ -120,8 +163,13 @@ func (p *partition) count(sign int) {
 		n.replicas.weight += int64(sign) * p.Bytes
 		n.replicas.swing += float64(sign) * float64(p.Swing) * float64(p.Swing)
 	}
-	p.replicas[0].leaders.count += sign
-	p.replicas[0].leaders.weight += int64(sign) * p.Traffic
+	leader := p.replicas[0]
+	leader.leaders.count += sign
+	leader.leaders.weight += int64(sign) * p.Traffic
+	if p.prefers(leader) {
+		leader.rackLed += sign
+		leader.inRack.count += sign * oneIf(leader.mayLead())
+	}
 }
 
 // each iterates over the partitions until the plan is full.
@@ -200,14 +248,18 @@ func (m *model) load(n *node) float64 {
 func (m *model) destination(p *partition, from *node, accepts func(*node) bool) (best *node) {
 	var bestRank [6]int
 	for _, n := range m.nodes {
-		if slices.Contains(p.replicas, n) || !accepts(n) || !n.fits(p) || !p.CanMove() || p.shuns(n) {
+		if slices.Contains(p.replicas, n) || !accepts(n) || !p.CanMove() || p.shuns(n) {
+			continue
+		}
+		tightness := n.volumeFor(p.Bytes).tightness(p.Bytes)
+		if tightness == doesNotFit {
 			continue
 		}
 		hasData := slices.ContainsFunc(p.Removing, func(r image.ReplicaID) bool { return r.Broker() == n.id })
 		rank := [...]int{
 			oneIf(p.hostsWitness(n)), // the group would lose that vote before the replica has caught up
-			p.crowding(n.rack, from), oneIf(!n.usable()), oneIf(n.impaired()),
-			oneIf(!hasData), oneIf(!m.hasRoom(n, p)),
+			p.crowding(n.rack, from), oneIf(!n.usable() || m.mayBeFull(n, p)), oneIf(n.impaired()),
+			oneIf(!hasData), tightness,
 		}
 		if best == nil || cmp.Or(slices.Compare(rank[:], bestRank[:]), cmp.Compare(m.load(n), m.load(best))) < 0 {
 			best, bestRank = n, rank
@@ -246,6 +298,7 @@ func (m *model) assign(p *partition, next []*node, kind Kind, reason image.Reaso
 		m.addMove(p, Move{Kind: kind, From: idsOf(p.replicas), Reason: reason})
 	}
 	p.count(-1)
+	p.followOnDisks(next)
 	p.replicas = next
 	p.count(1)
 	move := &m.moves[p.move-1]

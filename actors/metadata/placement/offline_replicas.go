@@ -74,10 +74,18 @@ func (m *model) maybeReplace(p *partition, id image.ReplicaID) (obstacle string)
 	case m.renews(p, n, id):
 		m.addMove(p, Move{Kind: Renewal, From: []int32{n.id}, To: []int32{n.id}, Reason: image.ForRepair,
 			Bytes: p.Bytes})
-	case !m.moveOff(p, n, image.ForRepair, false):
+		p.reserve(n)
+	case m.moveOff(p, n, image.ForRepair, false):
+	case m.waitsForRoom(p) || m.diskFailed(p, id) && !n.fits(p):
+		return "they wait for room, " + findRoom
+	default:
 		return noNode
 	}
 	return ""
+}
+
+func (m *model) diskFailed(p *partition, id image.ReplicaID) bool {
+	return m.DiskFailed != nil && m.DiskFailed(p.Group, uint64(id))
 }
 
 // renews reports whether an offline replica starts anew on another disk of its node. A move to another node
@@ -86,8 +94,7 @@ func (m *model) maybeReplace(p *partition, id image.ReplicaID) (obstacle string)
 // A renewal gives the old replica up at once. That loses nothing, because the leader is elsewhere and has
 // every acknowledged record. A quorum without the old replica is needed to add the new one.
 func (m *model) renews(p *partition, n *node, id image.ReplicaID) bool {
-	if m.DiskFailed == nil || !m.DiskFailed(p.Group, uint64(id)) || !m.Image.Reads(image.PolicyFormat) ||
-		!n.fits(p) {
+	if !m.diskFailed(p, id) || !m.Image.Reads(image.PolicyFormat) || !n.fits(p) {
 		return false
 	}
 	voters, working := slices.Concat(p.Replicas, p.Witnesses()), 0

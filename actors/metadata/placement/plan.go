@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -38,8 +39,11 @@ type Node struct {
 	Available bool          // it runs on its registered data directory, and is not Stalled
 	For       time.Duration // how long Available has had this value
 	Measured  bool          // it has reported its replicas recently
-	Disk      Disk
+	Disk      Disk          // all of its disks together
+	Disks     []Disk        // those that are online, if it has several shards
 	Fitness   Fitness
+	// Rearranging says that it moves replicas between its shards, or has yet to see the last intent.
+	Rearranging bool
 	// Unstored replaces the state in the image, for a drain that could not be stored. It is usually nil.
 	Unstored *image.Lifecycle
 }
@@ -55,13 +59,6 @@ const (
 	Stalled             // It counts as down, but never as lost.
 )
 
-// Disk is the file system of a data directory, in bytes. The zero value stands for an unknown disk.
-type Disk struct {
-	Total, Free int64
-	Reserve     int64 // the part of Free that replicas must not use
-	Replicas    int64 // what the replicas occupied when Free was measured
-}
-
 // Load is the live state of a partition.
 type Load struct {
 	Leader   int32   // negative if there is none
@@ -69,6 +66,7 @@ type Load struct {
 	Bytes    int64   // on the disk of one replica
 	Swing    int64   // by how much Bytes drops whenever retention or compaction removes a segment
 	Traffic  int64   // bytes per second from and to clients
+	Places   []Place // of the replicas on nodes with Node.Disks, unless they are empty
 }
 
 // SettleTime is how long a node has to be up before replicas are balanced, and how long it has to be down
@@ -128,6 +126,8 @@ type Plan struct {
 	Findings  *Findings // nil if the image has them already
 	Remove    []int32   // brokers that are drained, and can be unregistered
 	Obstacles []Obstacle
+	// Arrivals is what each node has to know before the moves start.
+	Arrivals map[int32]Arrivals
 }
 
 // Reconcile plans the moves that bring the cluster closer to its desired state.
@@ -141,12 +141,17 @@ func Reconcile(in Input) Plan {
 		m.spreadOverRacks()
 	}
 	m.placeWitnesses()
-	if m.improves() {
-		m.relieveDisks()
-	}
+	m.relieveDisks()
+	m.preferRacks()
 	balancing := m.balance()
 	m.schedule()
-	return Plan{Moves: m.moves, Findings: m.findings(balancing), Remove: m.drained(), Obstacles: m.obstacles}
+	plan := Plan{
+		Findings: m.findings(balancing), Remove: m.drained(), Obstacles: m.obstacles, Arrivals: m.listArrivals(),
+	}
+	plan.Moves = slices.DeleteFunc(m.moves, func(move Move) bool {
+		return move.Kind != Renewal && slices.Equal(move.From, move.To)
+	})
+	return plan
 }
 
 // RebalanceAtOnce returns all moves that correct the racks and even out the replicas and preferred leaders.

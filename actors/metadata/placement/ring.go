@@ -62,6 +62,14 @@ func NewRing(i *image.Image, observe func(*image.Broker) Node) *Ring {
 	return r
 }
 
+// PreferRacks leaves the leaderships to the brokers in some racks, if one of them is among the healthiest.
+func (r *Ring) PreferRacks(racks []string) {
+	elsewhere := func(m *member) bool { return !slices.Contains(racks, m.Rack) }
+	if inRacks := slices.DeleteFunc(slices.Clone(r.leaders), elsewhere); len(inRacks) > 0 {
+		r.leaders = inRacks
+	}
+}
+
 // leaderRank is lowest for the brokers that should lead the new partitions.
 func (m *member) leaderRank() int { return 2*m.healthRank() + oneIf(m.State != image.Active) }
 

@@ -20,9 +20,6 @@ func (m *model) schedule() {
 			}
 		}
 	}
-	m.moves = slices.DeleteFunc(m.moves, func(move Move) bool {
-		return move.Kind != Renewal && slices.Equal(move.From, move.To)
-	})
 }
 
 // startsRenewal limits the replicas that a node gets anew at a time. They are the learners that no move adds.
@@ -60,13 +57,18 @@ func (m *model) runningMoves() map[*node]int {
 	return busy
 }
 
+// mayBeFull reports whether a node has not answered the question whether it has room for a partition.
+func (m *model) mayBeFull(n *node, p *partition) bool {
+	return p.Bytes > 0 && !n.Measured && n.Disk.Total == 0 && m.Image.Broker(n.id).Reads(image.PlacementFormat)
+}
+
 // starts reports whether a move can start, and if so counts it in busy.
 func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 	if move.Kind == Witness {
 		return p.witness == nil || p.witness.usable()
 	}
 	if move.Kind == Renewal {
-		return m.startsRenewal(m.byID[move.To[0]])
+		return !m.mayBeFull(m.byID[move.To[0]], p) && m.startsRenewal(m.byID[move.To[0]])
 	}
 	receivers := p.receivers()
 	switch {
@@ -74,7 +76,7 @@ func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 		return false
 	case len(receivers) == 0:
 		return true
-	case slices.ContainsFunc(receivers, func(n *node) bool { return !n.usable() }):
+	case slices.ContainsFunc(receivers, func(n *node) bool { return !n.usable() || m.mayBeFull(n, p) }):
 		return false
 	case !m.led(p):
 		return slices.ContainsFunc(p.Brokers(), func(id int32) bool { return m.byID[id].forced() })
@@ -85,7 +87,8 @@ func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 	if grows && (busy[leader]+len(receivers) > limit || slices.ContainsFunc(receivers, unmeasured)) {
 		return false
 	}
-	if move.Reason == image.ForBalance || grows && !kafkaconfig.GrowsWithCluster(p.topic.Name) {
+	optional := move.Reason == image.ForBalance || move.Reason == image.ForLeaderRacks
+	if optional || grows && !kafkaconfig.GrowsWithCluster(p.topic.Name) {
 		limit = (limit + 1) / 2
 	}
 	// The correction of a running move does not wait, because that move may be what the nodes are busy with.

@@ -64,6 +64,10 @@ func (s *ClusterStatus) RackWarnings() (found []string) {
 		found = append(found, "only some nodes have a rack, so existing replicas are not spread over the racks; "+
 			"set rack on node "+strings.Join(without, ", "))
 	}
+	for _, rack := range s.UnknownLeaderRacks {
+		found = append(found, fmt.Sprintf("leader.racks names the rack %q, in which no node is; correct that "+
+			"config, or the setting topics.leader_racks", rack))
+	}
 	for _, risk := range s.RackRisks {
 		var needing []string
 		if risk.Metadata {

@@ -33,6 +33,8 @@ type Status struct {
 
 	// Disks has the directories of data_dirs, beginning with data_dir. An older version leaves it out.
 	Disks []DataDir `json:"disks,omitempty"`
+	// PinnedReplicas has the present shard of each replica that was placed by hand, by the partition's name.
+	PinnedReplicas map[string]string `json:"pinned_replicas,omitempty"`
 
 	// Clients is the number of programs that have the connections; see Program.
 	Clients int `json:"clients"`
@@ -137,7 +139,8 @@ type ClusterStatus struct {
 	// MaxUnsettled; all decisions are made before the list is cut.
 	Unsettled []PartitionStatus `json:"unsettled"`
 
-	// AutomaticMoves is as in Plan. It is empty on a node without peers, and while a node has an older version.
+	// AutomaticMoves is as in Plan. It is empty on a node without peers and with one shard, and while a node has
+	// an older version.
 	AutomaticMoves string `json:"automatic_moves,omitempty"`
 	// Rebalancing is set until a Rebalance has ended. Meanwhile Reassigning includes the planned moves and is
 	// at least 1, because callers wait for it to become 0.
@@ -145,6 +148,8 @@ type ClusterStatus struct {
 	Pinned      int                  `json:"pinned,omitempty"` // partitions that were placed by hand
 	RackRisks   []placement.RackRisk `json:"rack_risks,omitempty"`
 	Obstacles   []placement.Obstacle `json:"obstacles,omitempty"`
+	// UnknownLeaderRacks are preferred for leaders, but have no node.
+	UnknownLeaderRacks []string `json:"unknown_leader_racks,omitempty"`
 	// Growing has the topics that wait for the replicas of an AddReplicas. Reassigning counts their
 	// partitions, unless an obstacle blocks them.
 	Growing []string `json:"growing,omitempty"`

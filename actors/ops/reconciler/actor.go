@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -24,13 +25,14 @@ type Options struct {
 	NodeID     int32
 	Image      func() *image.Image
 	Controller func() int32
-	Peers      Peers
+	Peers      Peers // nil on a node without peers
 	Routes     health.Routes
 	Offline    iter.Seq2[wal.GroupID, uint64] // raftactor.OfflineReplicas.Each
 	DiskFailed func(wal.GroupID, uint64) bool // raftactor.OfflineReplicas.DiskFailed; may be nil
 	Table      *partition.Table
+	Moves      *mover.Table
 	Leaders    *partition.Leaders
-	Disk       func() placement.Disk // without Disk.Replicas
+	Disk       func() placement.Disk // all disks together, without Disk.Replicas
 	Latest     *Latest               // where the summary of the newest Report is published
 
 	Metadata, Partitions, Raft kit.Address
@@ -152,7 +154,7 @@ func (a *Actor) subscribe(c *kit.Context) {
 // onImageChanged also subscribes to the links, because a restart of the Raft host restarts the metadata
 // actor.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	if m.First {
+	if m.First && a.options.Peers != nil {
 		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
 	}
 	a.image = m.Image

@@ -12,6 +12,6 @@ func TestCallsKeepTheirBytes(t *testing.T) {
 		`"seconds_left":0,"running_by_reason":null,"waiting_by_reason":null,"moves":null,"nodes":null,` +
 		`"obstacles":null,"recoveries":null}`
 	linktest.Golden(t, describeMethod, 11, Describe{Preview: true}, `d{"preview":true}`, Report{Controller: 2}, report)
-	linktest.Golden(t, pollMethod, 11, Report{Controller: 2}, "p"+report,
+	linktest.Golden(t, pollMethod, 11, pollRequest{Report: Report{Controller: 2}}, "p"+report,
 		&nodeUsage{}, `{"disk":{"Total":0,"Free":0,"Reserve":0,"Replicas":0},"replicas":null}`)
 }

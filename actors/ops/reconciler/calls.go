@@ -20,15 +20,20 @@ const (
 
 var (
 	// pollMethod tells a node the summary of the controller's report, and asks for its usage.
-	pollMethod = link.Method[Report, *nodeUsage]{
+	pollMethod = link.Method[pollRequest, *nodeUsage]{
 		Service: link.ServiceReconciler, Timeout: pollTimeout,
-		Request: link.JSON[Report](pollCall), Response: link.JSON[*nodeUsage](),
+		Request: link.JSON[pollRequest](pollCall), Response: link.JSON[*nodeUsage](),
 	}
 	describeMethod = link.Method[Describe, Report]{
 		Service: link.ServiceReconciler, Timeout: 5 * time.Second,
 		Request: link.JSON[Describe](describeCall), Response: link.JSON[Report](),
 	}
 )
+
+type pollRequest struct {
+	Report
+	Arrivals placement.Arrivals `json:"arrivals,omitempty"`
+}
 
 const pollTimeout = 2 * time.Second
 
@@ -77,35 +82,42 @@ func (a *Actor) onDescribe(c *kit.Context, m Describe) {
 	}
 }
 
-// maybePoll asks all nodes for their usage if it is too old, or older than the last intent.
-func (a *Actor) maybePoll(c *kit.Context, in placement.Input, busy bool) {
+// maybePoll asks all nodes for their usage if it is too old, or older than the last intent, or if they have
+// to learn of the arrivals of a plan. It reports whether a poll has begun; maybeEndPoll has to follow that.
+func (a *Actor) maybePoll(c *kit.Context, in placement.Input, plan placement.Plan, busy bool) bool {
 	u, age := &a.usage, c.Now().Sub(a.usage.polled).Abs()
 	for id, node := range in.Nodes {
 		busy = busy || node.Available && u.nodes[id] == nil && in.Image.Broker(id).Reads(image.PlacementFormat)
 	}
 	due := !u.complete || u.placementVersion != in.Image.PlacementVersion() ||
-		age >= whileSteady(in.Image) || busy && age >= whileBusy
+		age >= whileSteady(in.Image) || busy && age >= whileBusy || !u.hasAnnounced(plan.Arrivals)
 	if !due || u.poll != nil && c.Now().Sub(u.poll.began).Abs() < 2*pollTimeout {
-		return
+		return false
 	}
 	u.told = a.report.summary()
+	a.options.Moves.Expect(plan.Arrivals[a.options.NodeID])
 	u.poll = &poll{
 		began: c.Now(), placementVersion: in.Image.PlacementVersion(), pending: make(map[uint64]int32),
-		answers: map[int32]*nodeUsage{a.options.NodeID: a.measure()},
+		answers: map[int32]*nodeUsage{a.options.NodeID: a.measure()}, arrivals: plan.Arrivals,
 	}
 	for _, broker := range in.Image.Brokers() {
 		if broker.ID != a.options.NodeID && in.Nodes[broker.ID].Available && broker.Reads(image.PlacementFormat) {
 			token := a.nextToken()
 			u.poll.pending[token] = broker.ID
-			pollMethod.Send(a.options.Routes, broker.ID, u.told, c.Self(), token)
+			request := pollRequest{u.told, plan.Arrivals[broker.ID]}
+			pollMethod.Send(a.options.Routes, broker.ID, request, c.Self(), token)
 		}
 	}
-	a.maybeEndPoll(c)
+	return true
 }
 
 func (a *Actor) maybeEndPoll(c *kit.Context) {
 	if len(a.usage.poll.pending) == 0 {
+		held := a.usage.poll.held
 		a.usage.endPoll()
+		if held != nil && a.usage.hasAnnounced(held.Arrivals) && a.controls() && len(a.submitted) == 0 {
+			a.submitPlan(c, held.image, held.Plan)
+		}
 		a.reported = time.Time{}
 		a.onChange(c)
 	}
@@ -145,8 +157,9 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	})
 }
 
-func (a *Actor) answerPoll(summary Report) (*nodeUsage, error) {
-	a.options.Latest.store(summary)
+func (a *Actor) answerPoll(request pollRequest) (*nodeUsage, error) {
+	a.options.Latest.store(request.Report)
+	a.options.Moves.Expect(request.Arrivals)
 	if !a.caughtUp {
 		return nil, errors.New("the node has not opened its replicas yet")
 	}

@@ -1,7 +1,6 @@
 package reconciler
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -24,6 +23,9 @@ func (a *Actor) currentReport(now time.Time, preview bool) Report {
 	for _, move := range plan.Moves {
 		planned[move.Partition] = true
 	}
+	for _, node := range report.Nodes {
+		a.listShardMoves(&report, node.ID, Held)
+	}
 	in.Automatic = true
 	for _, move := range placement.Reconcile(in).Moves {
 		if !planned[move.Partition] {
@@ -41,6 +43,43 @@ func (r *Report) list(move placement.Move, state string) {
 			Reason: move.Reason.String(), State: state, BytesLeft: move.Bytes,
 			From: append([]int32{}, move.From...), To: append([]int32{}, move.To...),
 		})
+	}
+}
+
+// listShardMoves adds the moves in one state that the planner of a node has chosen.
+func (a *Actor) listShardMoves(r *Report, node int32, state string) {
+	reported := a.usage.nodes[node]
+	if reported == nil {
+		return
+	}
+	for _, move := range reported.Moves {
+		switch {
+		case move.State != state:
+			continue
+		case state == Held:
+			r.Held++
+		case state == Running:
+			r.Running, r.BytesLeft = r.Running+1, r.BytesLeft+move.BytesLeft
+			r.RunningByReason[move.Reason]++
+		default:
+			r.Waiting, r.BytesLeft = r.Waiting+1, r.BytesLeft+move.BytesLeft
+			r.WaitingByReason[move.Reason]++
+		}
+		if len(r.Moves) < MaxListed {
+			r.Moves = append(r.Moves, move)
+		}
+	}
+}
+
+// listDisks adds the disks of a node with several shards.
+func (a *Actor) listDisks(r *Report, node int32) {
+	if reported := a.usage.nodes[node]; reported != nil {
+		for _, disk := range reported.Disks {
+			r.Disks = append(r.Disks, Disk{
+				Node: node, Path: disk.Path, Replicas: disk.Count, Leaders: disk.Leaders, Bytes: disk.Replicas,
+				Percent: disk.Percent(), Cordoned: disk.Closed,
+			})
+		}
 	}
 }
 
@@ -63,6 +102,13 @@ func (a *Actor) describe(now time.Time, in placement.Input, plan placement.Plan)
 		for index := range topic.Partitions {
 			a.count(&r, nodes, in, topic, &topic.Partitions[index])
 		}
+	}
+	for _, node := range r.Nodes {
+		a.listDisks(&r, node.ID)
+		a.listShardMoves(&r, node.ID, Running)
+	}
+	for _, node := range r.Nodes {
+		a.listShardMoves(&r, node.ID, Waiting)
 	}
 	for _, move := range plan.Moves {
 		r.Waiting++
@@ -91,10 +137,10 @@ func describeNode(in placement.Input, broker *image.Broker) Node {
 	seen, state := in.Nodes[broker.ID], lifecycleOf(in, broker).State
 	node := Node{
 		ID: broker.ID, Rack: broker.Rack, State: state.String(), Available: seen.Available, Failed: broker.Failed,
-		Bytes: seen.Disk.Replicas, DiskPercent: -1,
+		Bytes: seen.Disk.Replicas, DiskPercent: seen.Disk.Percent(),
 	}
-	if seen.Disk.Total > 0 {
-		node.DiskPercent = int(math.Ceil(100 * float64(seen.Disk.Total-seen.Disk.Free) / float64(seen.Disk.Total)))
+	for _, disk := range seen.Disks {
+		node.DiskPercent = max(node.DiskPercent, disk.Percent())
 	}
 	if in.Automatic && !seen.Available && !broker.Failed && (state == image.Active || broker.ForRestart) {
 		delay, _ := in.RepairDelay(broker.Lifecycle)

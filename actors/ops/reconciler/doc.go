@@ -1,6 +1,7 @@
 // Package reconciler repairs and balances the cluster. On the controller it observes the nodes, runs the
 // planner of actors/metadata/placement, and submits the moves. On every node it tracks which peers are
-// reachable, and reports the sizes and the traffic of the local replicas.
+// reachable, and reports the sizes and the traffic of the local replicas. A node without peers has it only
+// with several shards, for the Report and for a rebalance on request.
 //
 //	actor     reconciler
 //	parent    broker
@@ -33,6 +34,9 @@
 //
 // The body of a call is one byte for its kind, followed by JSON. A poll carries the controller's Report
 // without the list of moves, and is answered with the node's usage. The other kind asks for the whole Report.
+//
+// A poll also tells a node with several shards the sizes of the replicas that it has to copy, so that it
+// finds disks with room for them. A plan with new ones is held until that poll has ended.
 //
 // The package is imported by actors/broker and by the packages that show its Report.
 //

@@ -23,13 +23,19 @@ type availability struct {
 func (a *Actor) observe(i *image.Image, now time.Time) {
 	maps.DeleteFunc(a.liveness, func(id int32, _ availability) bool { return i.Broker(id) == nil })
 	for _, broker := range i.Brokers() {
-		hello, up := a.options.Peers.Hello(broker.ID)
-		available := a.options.Routes.Serves(broker.ID) &&
-			(!up || hello.Directory == image.TopicID(broker.Directory).String())
+		available := a.options.Routes.Serves(broker.ID) && !a.runsElsewhere(broker)
 		if last, known := a.liveness[broker.ID]; !known || last.available != available || last.since.After(now) {
 			a.liveness[broker.ID] = availability{available, now}
 		}
 	}
+}
+
+func (a *Actor) runsElsewhere(broker *image.Broker) bool {
+	if a.options.Peers == nil {
+		return false
+	}
+	hello, up := a.options.Peers.Hello(broker.ID)
+	return up && hello.Directory != image.TopicID(broker.Directory).String()
 }
 
 // checkOffline looks for offline replicas, which no event reports.

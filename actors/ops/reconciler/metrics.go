@@ -51,7 +51,7 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	gauge := func(desc *prometheus.Desc, value float64, labels ...string) {
 		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
 	}
-	for reason := range image.ForGrowth + 1 {
+	for reason := range image.ForLeaderRacks + 1 {
 		gauge(c.moves, float64(r.RunningByReason[reason.String()]), Running, reason.String())
 		gauge(c.moves, float64(r.WaitingByReason[reason.String()]), Waiting, reason.String())
 	}

@@ -17,7 +17,7 @@ type Report struct {
 	Configured bool   `json:"automatic_moves_configured"` // by the controller's reconciler.automatic_moves
 	Balancing  bool   `json:"balancing"`
 
-	Running     int   `json:"running"` // partitions that are being reassigned, also by hand
+	Running     int   `json:"running"` // reassignments, also by hand, and automatic moves between shards
 	Waiting     int   `json:"waiting"` // planned moves that have not started
 	Held        int   `json:"held"`    // see Describe.Preview
 	BytesLeft   int64 `json:"bytes_left"`
@@ -26,8 +26,9 @@ type Report struct {
 	RunningByReason map[string]int `json:"running_by_reason"` // by Move.Reason
 	WaitingByReason map[string]int `json:"waiting_by_reason"`
 
-	Moves     []Move               `json:"moves"` // the running ones first, up to MaxListed
-	Nodes     []Node               `json:"nodes"` // by id
+	Moves     []Move               `json:"moves"`           // the running ones first, up to MaxListed
+	Nodes     []Node               `json:"nodes"`           // by id
+	Disks     []Disk               `json:"disks,omitempty"` // of the nodes with several shards
 	Obstacles []placement.Obstacle `json:"obstacles"`
 	// Recoveries say which partitions have lost their quorum in the forced removal of a node, and with which
 	// records they continue. The controller keeps them for an hour.
@@ -54,12 +55,28 @@ const MaxListed = 1000
 type Move struct {
 	Topic     string  `json:"topic"`
 	Partition int32   `json:"partition"`
-	Kind      string  `json:"kind"`   // a placement.Kind
+	Kind      string  `json:"kind"`   // a placement.Kind, or ShardMove
 	Reason    string  `json:"reason"` // an image.Reason
 	State     string  `json:"state"`  // Running, Waiting or Held
 	From      []int32 `json:"from"`
 	To        []int32 `json:"to"`
 	BytesLeft int64   `json:"bytes_left"`
+	FromDir   string  `json:"from_dir,omitempty"` // the shards of a ShardMove
+	ToDir     string  `json:"to_dir,omitempty"`
+}
+
+// ShardMove is the kind of a Move inside a node.
+const ShardMove = "shard"
+
+// Disk is an entry of data_dirs that is online.
+type Disk struct {
+	Node     int32  `json:"node_id"`
+	Path     string `json:"path"`
+	Replicas int    `json:"replicas"`
+	Leaders  int    `json:"leaders"`
+	Bytes    int64  `json:"bytes"`
+	Percent  int    `json:"disk_percent"` // as in Node
+	Cordoned bool   `json:"cordoned"`
 }
 
 // The states of a Move.
@@ -84,7 +101,7 @@ type Node struct {
 	Leaders     int   `json:"leaders"`
 	Bytes       int64 `json:"bytes"`
 	Traffic     int64 `json:"leader_bytes_per_second"`
-	DiskPercent int   `json:"disk_percent"` // rounded up as by df; -1 if unknown
+	DiskPercent int   `json:"disk_percent"` // of its fullest disk, rounded up as by df; -1 if unknown
 
 	// BytesLeft and SecondsLeft are the progress of the drain or repair of the node.
 	BytesLeft   int64 `json:"bytes_left"`
@@ -103,9 +120,9 @@ func (r Report) GrowthBlocked() bool {
 		slices.ContainsFunc(r.Obstacles, func(obstacle placement.Obstacle) bool { return obstacle.Growth })
 }
 
-// summary returns the report without its moves.
+// summary returns the report without its moves and disks.
 func (r Report) summary() Report {
-	r.Moves = nil
+	r.Moves, r.Disks = nil, nil
 	return r
 }
 
@@ -114,7 +131,7 @@ func (r Report) equal(other Report) bool {
 	sameRepairs := slices.EqualFunc(r.Nodes, other.Nodes, func(a, b Node) bool {
 		return (a.RepairInSeconds > 0) == (b.RepairInSeconds > 0)
 	})
-	r.Version, r.Moves, r.Nodes = other.Version, other.Moves, other.Nodes
+	r.Version, r.Moves, r.Nodes, r.Disks = other.Version, other.Moves, other.Nodes, other.Disks
 	return sameRepairs && reflect.DeepEqual(r, other)
 }
 

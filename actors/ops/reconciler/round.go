@@ -60,13 +60,21 @@ func (a *Actor) onRound(c *kit.Context) {
 		return
 	}
 	in, plan := a.plan(c.Now())
-	if len(a.submitted) == 0 { // otherwise the image lacks moves that count towards the limits
+	// Otherwise the image lacks moves that count towards the limits.
+	complete := len(a.submitted) == 0 && (a.usage.poll == nil || a.usage.poll.held == nil)
+	announced := a.usage.hasAnnounced(plan.Arrivals)
+	if complete && announced {
 		a.submitPlan(c, in.Image, plan)
 	}
 	a.advanceRemovals(c, in, plan)
 	a.logObstacles(c, plan.Obstacles)
 	pause := a.pause(in, c.Now())
-	a.maybePoll(c, in, pause == whileBusy)
+	if a.maybePoll(c, in, plan, pause == whileBusy) {
+		if complete && !announced {
+			a.usage.poll.held = &heldPlan{plan, in.Image}
+		}
+		a.maybeEndPoll(c)
+	}
 	if !a.soon {
 		a.schedule(c, pause)
 	}
@@ -99,7 +107,8 @@ func (a *Actor) input(now time.Time) placement.Input {
 		node := placement.Node{Available: one.available, For: now.Sub(one.since), Unstored: a.unstored(i, id, now)}
 		node.Fitness = metadata.FitnessOf(a.options.Routes, id)
 		if reported := a.usage.nodes[id]; reported != nil {
-			node.Disk, node.Measured = reported.Disk, a.usage.placementVersion == i.PlacementVersion()
+			node.Measured = a.usage.placementVersion == i.PlacementVersion()
+			reported.describe(&node, i.PlacementVersion())
 		}
 		in.Nodes[id] = node
 	}

@@ -4,49 +4,14 @@ import (
 	"math"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // trafficWindow is the time constant of the moving average of the traffic. A burst that is much shorter moves
 // no leader.
 const trafficWindow = 10 * time.Minute
-
-// nodeUsage is a node's answer to a poll. It leaves out the replicas that are empty and have had no traffic.
-type nodeUsage struct {
-	Disk     placement.Disk               `json:"disk"`
-	Replicas map[wal.GroupID]replicaUsage `json:"replicas"`
-}
-
-type replicaUsage struct {
-	Bytes  int64 `json:"b,omitempty"`
-	Swing  int64 `json:"s,omitempty"` // see placement.Load
-	Served int64 `json:"t,omitempty"` // see partition.Replica.Served
-}
-
-// measure returns the usage of this node.
-func (a *Actor) measure() *nodeUsage {
-	measured := &nodeUsage{Disk: a.options.Disk(), Replicas: make(map[wal.GroupID]replicaUsage)}
-	a.options.Table.Each(func(topic *partition.Topic) bool {
-		for _, replica := range topic.Replicas {
-			if replica == nil || replica.View() == nil {
-				continue
-			}
-			view, config := replica.View(), replica.Config()
-			one := replicaUsage{Bytes: view.Size(), Served: replica.Served()}
-			if view.LocalStart() > 0 || config.Compact {
-				one.Swing = min(one.Bytes, config.Log.SegmentBytes)
-			}
-			if one != (replicaUsage{}) {
-				measured.Replicas[replica.Group] = one
-				measured.Disk.Replicas += one.Bytes
-			}
-		}
-		return true
-	})
-	return measured
-}
 
 // usage is what the controller knows of the sizes and the traffic. It is independent of the actor.
 type usage struct {
@@ -65,6 +30,7 @@ type usage struct {
 type groupUsage struct {
 	bytes, swing int64
 	served       float64 // a sum of bytes that decays with trafficWindow
+	places       []placement.Place
 }
 
 // poll is one collection of the usage of all nodes.
@@ -73,6 +39,30 @@ type poll struct {
 	placementVersion uint64
 	pending          map[uint64]int32 // nodes by the token of their call
 	answers          map[int32]*nodeUsage
+	arrivals         map[int32]placement.Arrivals // that it announces
+	held             *heldPlan                    // nil unless a plan waits for that
+}
+
+// heldPlan is a plan whose moves start when their nodes know of them.
+type heldPlan struct {
+	placement.Plan
+	image *image.Image
+}
+
+// hasAnnounced reports whether the nodes know of some arrivals.
+func (u *usage) hasAnnounced(arrivals map[int32]placement.Arrivals) bool {
+	for id, ofNode := range arrivals {
+		if u.nodes[id] == nil {
+			return false
+		}
+		for group, arrival := range ofNode {
+			known, is := u.nodes[id].arrivals[group]
+			if !is || arrival.Disk != "" && arrival.Disk != known.Disk {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // endPoll replaces the usage with the answers of the poll in progress.
@@ -84,14 +74,23 @@ func (u *usage) endPoll() {
 	decay := math.Exp(-elapsed.Seconds() / trafficWindow.Seconds())
 	groups, served := make(map[wal.GroupID]groupUsage, len(u.groups)), make(map[wal.GroupID]int64)
 	for id, node := range u.poll.answers {
+		node.arrivals = u.poll.arrivals[id]
+		for group, arrival := range node.arrivals { // The node creates these replicas on the reserved disks.
+			if at := node.diskAt(arrival.Disk); at > 0 && node.Replicas != nil && node.Replicas[group].Disk == 0 {
+				node.Replicas[group] = replicaUsage{Disk: at}
+			}
+		}
 		for group, replica := range node.Replicas {
 			if before := u.nodes[id]; before != nil && replica.Served > before.Replicas[group].Served {
 				served[group] += replica.Served - before.Replicas[group].Served
 			}
 			one := groups[group]
+			if place, known := node.placeOf(id, replica); known {
+				one.places = append(one.places, place)
+			}
 			groups[group] = groupUsage{
 				bytes: max(one.bytes, replica.Bytes), swing: max(one.swing, replica.Swing),
-				served: u.groups[group].served*decay + float64(served[group]),
+				served: u.groups[group].served*decay + float64(served[group]), places: one.places,
 			}
 		}
 	}
@@ -103,7 +102,9 @@ func (u *usage) endPoll() {
 // load returns the size and the traffic of a partition.
 func (u *usage) load(group wal.GroupID) placement.Load {
 	one := u.groups[group]
-	return placement.Load{Bytes: one.bytes, Swing: one.swing, Traffic: int64(one.served / max(u.seconds, 1))}
+	return placement.Load{
+		Bytes: one.bytes, Swing: one.swing, Traffic: int64(one.served / max(u.seconds, 1)), Places: one.places,
+	}
 }
 
 // missing returns how many bytes of a partition a node has yet to copy.

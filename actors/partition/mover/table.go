@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/pace"
@@ -12,11 +14,15 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Settings are the dynamic configs of a node that concern its disks. A disk is an absolute path.
+// Settings are the dynamic configs and the settings that concern the disks of a node. A disk is an absolute
+// path.
 type Settings struct {
 	Cordoned []string // disks that get no new replicas; "*" stands for all
 	Drained  []string // disks that are to be emptied
 	Rate     int64    // bytes a second for all copies together; with 0 the rate adapts
+
+	Automatic   bool // replicas may move without a command
+	DiskPercent int  // see placement.Settings
 }
 
 // Cordons reports whether a disk is closed to new replicas.
@@ -31,8 +37,21 @@ func (s Settings) Drains(disk string) bool { return slices.Contains(s.Drained, d
 type Move struct {
 	Replica  *partition.Replica
 	To       *shard.Shard // nil if no shard can take it
-	Progress *Progress
-	Err      error // why it does not advance, or nil
+	Reason   image.Reason // image.ByHand unless the planner has chosen the replica
+	Running  bool
+	Progress *Progress // nil in Plan.Held
+	Err      error     // why it does not advance, or nil
+}
+
+// Plan is what the replica manager publishes. Nothing in it may be changed.
+type Plan struct {
+	Moves []Move // those that run or wait, in the order in which they begin
+	Held  []Move // those that would be made if automatic moves were on
+	// Version is the PlacementVersion of the image for which the planner has last looked for moves.
+	Version    uint64
+	Pinned     map[string]bool             // the replicas that an operator has placed, by name
+	Immobile   map[*partition.Replica]bool // see placement.Immobile
+	Departures []Departure
 }
 
 // Progress is written by a mover, and any goroutine may read it.
@@ -67,7 +86,8 @@ type Table struct {
 	// Leftovers is for the replica manager alone.
 	Leftovers []*Leftover
 
-	moves    atomic.Pointer[[]Move]
+	plan     atomic.Pointer[Plan]
+	arrivals atomic.Pointer[placement.Arrivals]
 	adaptive map[*shard.Shard]*pace.Pacer
 	fixed    atomic.Pointer[pace.Pacer] // nil without Settings.Rate
 }
@@ -75,9 +95,11 @@ type Table struct {
 // NewTable returns a table without moves. settings may be nil.
 func NewTable(shards *shard.Set, settings func() Settings) *Table {
 	if settings == nil {
-		settings = func() Settings { return Settings{} }
+		settings = func() Settings { return Settings{DiskPercent: 100} }
 	}
 	t := &Table{Shards: shards, Settings: settings, adaptive: map[*shard.Shard]*pace.Pacer{}}
+	t.Publish(Plan{})
+	t.Expect(nil)
 	for _, s := range shards.All() {
 		var clients *pace.Meter
 		if s.Shared != nil {
@@ -88,17 +110,20 @@ func NewTable(shards *shard.Set, settings func() Settings) *Table {
 	return t
 }
 
-// Moves returns the moves that run or wait, ordered by topic and partition. It never blocks, and the result
-// must not be changed.
-func (t *Table) Moves() []Move {
-	if moves := t.moves.Load(); moves != nil {
-		return *moves
-	}
-	return nil
-}
+// Plan returns what was last published. It never blocks.
+func (t *Table) Plan() *Plan { return t.plan.Load() }
 
-// Publish sets the result of Moves.
-func (t *Table) Publish(moves []Move) { t.moves.Store(&moves) }
+// Moves returns Plan.Moves.
+func (t *Table) Moves() []Move { return t.Plan().Moves }
+
+// Publish sets the result of Plan.
+func (t *Table) Publish(plan Plan) { t.plan.Store(&plan) }
+
+// Arrivals returns the replicas that the controller has announced. The result must not be changed.
+func (t *Table) Arrivals() placement.Arrivals { return *t.arrivals.Load() }
+
+// Expect sets the result of Arrivals.
+func (t *Table) Expect(arrivals placement.Arrivals) { t.arrivals.Store(&arrivals) }
 
 // UpdateRates follows Settings.Rate and the latency of the clients. It is due every second.
 func (t *Table) UpdateRates(now time.Time, rate int64) {

@@ -169,6 +169,7 @@ func Spec(options Options) kit.Spec {
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	a.timers.Observe(c)
+	a.moves.placing = nil
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)

@@ -67,7 +67,8 @@
 // # Moves between shards
 //
 // move_requests.go takes the requests of clients, move_plan.go decides which replicas move where, and
-// move_switch.go runs a move. leftovers.go removes what stays behind.
+// move_switch.go runs a move. leftovers.go removes what stays behind. shard_balance.go adds the moves that
+// nobody has asked for, except of the replicas in pins.go.
 //
 // # Unclean recovery
 //
@@ -124,8 +125,8 @@
 //
 // # What it does not do
 //
-// The manager does not place replicas, and records do not pass through it. The package is imported by
-// actors/broker and the request packages.
+// The manager leaves the choice of nodes and shards to package placement, and records do not pass through it.
+// The package is imported by actors/broker and the request packages.
 //
 // This package is not part of the supported API.
 package replicamanager

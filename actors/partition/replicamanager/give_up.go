@@ -27,6 +27,7 @@ func (m GiveUpDisk) Refuse(err error) { m.ReplyTo.Tell(DiskGivenUp{Err: err}) }
 type DiskGivenUp struct {
 	Needed  []BlockedPartition // those whose last copy of some records may be on the disk
 	Waiting []BlockedPartition
+	NoRoom  []BlockedPartition // those that no other disk of the node has room for
 	Err     error
 }
 
@@ -95,6 +96,8 @@ func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfi
 			i.needed = append(i.needed, blocked)
 		case plan.GivenUp == 0, plan.NewGroup && i.keepsGroups:
 			i.answer.Waiting = append(i.answer.Waiting, blocked)
+		case !plan.NewGroup && !i.keepsGroups && !a.hasRoomFor(topic.ID, p):
+			i.noRoom = append(i.noRoom, blocked)
 		default:
 			// A replica that is renewed in its group gets a log again, which a later group may need.
 			a.recovery.givenUp[p.Group] = plan.NewGroup
@@ -102,6 +105,12 @@ func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfi
 		}
 	}
 	return requests
+}
+
+// hasRoomFor reports whether another copy of a replica fits on the node, as far as its size is known.
+func (a *Actor) hasRoomFor(topic image.TopicID, p image.Partition) bool {
+	replica, reserved := a.describeNew(topic, p)
+	return replica.Bytes == 0 || a.placingLayout().PlaceIfItFits(replica, reserved)
 }
 
 // adopts reports whether a replica needs the log that the former group of its partition has on this node. If

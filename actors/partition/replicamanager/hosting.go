@@ -235,6 +235,10 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 	keepLog := next != nil && next.Succeeds(replica)
 	if a.forgetMove(c, replica); !keepLog {
 		a.dropRequest(replica.Name())
+		delete(a.moves.backoffs, replica.Name())
+	}
+	if next == nil {
+		a.moves.pins.set(false, replica.Name())
 	}
 	if one := a.stash[name]; one != nil && one.replica == replica {
 		delete(a.stash, name)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -13,7 +14,8 @@ import (
 )
 
 // This file transfers the leaderships that this node should not have: all of them while it is in maintenance
-// or excluded, and otherwise those whose preferred replica can lead (preferred leader election).
+// or excluded, and otherwise those whose preferred replica can lead (preferred leader election), or else
+// another replica in a rack that the topic prefers.
 //
 //	event                                             partitions that are checked
 //	Options.BalanceInterval has passed                all
@@ -117,7 +119,37 @@ func (a *Actor) betterLeader(p image.Partition, replica *partition.Replica) (to 
 	if healthy && slices.Contains(members.Voters, preferred) && eligible(preferred) {
 		return preferred, true
 	}
+	if to := a.leaderInRacks(p, replica, members.Voters, eligible); to != 0 {
+		return to, true
+	}
 	return 0, a.avoidsLeading(a.options.NodeID) && slices.ContainsFunc(members.Voters, eligible)
+}
+
+// leaderInRacks returns a healthy voter in a rack that the topic prefers, if this node should not lead or is
+// in none of them. It returns 0 otherwise. Such a voter stands in for a preferred replica that cannot lead.
+func (a *Actor) leaderInRacks(
+	p image.Partition, replica *partition.Replica, voters []uint64, eligible func(uint64) bool,
+) uint64 {
+	self := a.options.NodeID
+	if p.Pinned || p.Preferred().Broker() == self && !a.avoidsLeading(self) {
+		return 0
+	}
+	racks := kafkaconfig.LeaderRacksOf(kafkaconfig.LayersOf(a.image, self, nil, nil),
+		a.image.TopicByID(replica.TopicID))
+	inRacks := func(node int32) bool {
+		return a.image.Broker(node) != nil && slices.Contains(racks, a.image.Broker(node).Rack)
+	}
+	if inRacks(self) && !a.avoidsLeading(self) {
+		return 0
+	}
+	candidates := slices.DeleteFunc(slices.Clone(voters), func(id uint64) bool {
+		node := image.ReplicaID(id).Broker()
+		return !inRacks(node) || !eligible(id) || a.options.Health.Grade(node) != health.Healthy
+	})
+	if len(candidates) == 0 {
+		return 0
+	}
+	return candidates[uint64(p.Group)%uint64(len(candidates))]
 }
 
 func (a *Actor) avoidsLeading(node int32) bool { return a.image.AvoidsLeading(node) }

@@ -4,17 +4,21 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // This file derives which replicas have to move to another shard of the node. No plan is stored: it follows
-// from the requests of clients, the drained disks and the surplus shards. Package mover describes a move.
+// from the requests of clients, the drained disks, the surplus shards and the load (shard_balance.go).
+// placement.ShardPlanner chooses the destinations, and package mover describes a move.
 
 const (
 	// maxCopies is how many replicas move at once.
@@ -26,7 +30,7 @@ const (
 )
 
 var (
-	errNoShard     = errors.New("no other disk of the node takes replicas")
+	errNoShard     = errors.New("no other disk of the node takes replicas and has room for it")
 	errNotRunning  = errors.New("the replica does not run")
 	errDamaged     = errors.New("the replica is damaged")
 	errOlderCopy   = errors.New("an older copy on that disk has to be removed first")
@@ -37,11 +41,18 @@ var (
 // moves is the manager's state about moves between shards.
 type moves struct {
 	settings  mover.Settings
-	requested map[string]string // disks by the name of a replica
+	requested map[string]string // disks or shards by the name of a replica
 	unsaved   bool              // requested differs from the file
 	preferred map[string]string // the same for replicas that do not exist yet
+	pins      pins
 
-	planned []*move // ordered by topic and partition
+	rates       writeRates
+	improvement improvement
+	backoffs    map[string]moveBackoff // by the name of a replica
+	departures  []mover.Departure
+	placing     *layout // for the new replicas of the present turn
+
+	planned []*move // in the order in which they begin
 	byName  map[string]*move
 	workers map[string]*worker // the movers, by the name of a replica
 	tokens  uint64
@@ -51,22 +62,25 @@ type moves struct {
 
 func newMoves() moves {
 	return moves{
-		requested: map[string]string{}, preferred: map[string]string{},
+		pins:      pins{Pins: datadir.Pins{Partitions: map[string]bool{}}},
+		requested: map[string]string{}, preferred: map[string]string{}, backoffs: map[string]moveBackoff{},
 		byName: map[string]*move{}, workers: map[string]*worker{}, removalDue: map[*mover.Leftover]int{},
 	}
 }
 
 // move is a replica that has to go to another shard.
 type move struct {
-	replica  *partition.Replica
-	name     string       // of the replica
-	to       *shard.Shard // nil if none can take it
-	disk     string       // that a client had asked for when to was chosen, or ""
-	phase    movePhase
-	progress *mover.Progress
-	copied   wal.Checkpoint // from the phase stopping on
-	token    uint64         // of the requests to the WALs
-	ticks    int            // in this phase, or with this obstacle
+	replica   *partition.Replica
+	name      string       // of the replica
+	to        *shard.Shard // nil if none can take it
+	disk      string       // that a client had asked for when to was chosen, or ""
+	reason    image.Reason // see mover.Move
+	undecided bool         // the planner is about to choose to
+	phase     movePhase
+	progress  *mover.Progress
+	copied    wal.Checkpoint // from the phase stopping on
+	token     uint64         // of the requests to the WALs
+	ticks     int            // in this phase, or with this obstacle
 
 	obstacle error // why it cannot begin
 	failure  error // of the last attempt, until a later one gets further
@@ -75,9 +89,11 @@ type move struct {
 	pause    int // ticks until the next attempt
 }
 
-func (a *Actor) hasShards() bool {
-	return len(a.options.Shards.All())+len(a.options.Shards.Unopened()) > 1
+func newMove(replica *partition.Replica) *move {
+	return &move{replica: replica, name: replica.Name(), progress: new(mover.Progress)}
 }
+
+func (a *Actor) hasShards() bool { return a.options.Shards.Several() }
 
 // tickMoves runs every second.
 func (a *Actor) tickMoves(c *kit.Context) {
@@ -91,6 +107,7 @@ func (a *Actor) tickMoves(c *kit.Context) {
 		}
 	}
 	a.reviewMoves(c)
+	a.savePins(c)
 	a.saveRequests(c)
 	if a.cleared {
 		a.retireShards(c)
@@ -116,16 +133,22 @@ func (a *Actor) reviewMoves(c *kit.Context) {
 }
 
 func (a *Actor) planMoves(c *kit.Context) {
-	before := a.moves.planned
-	a.moves.planned = nil
-	incoming := map[*shard.Shard]load{}
-	for _, m := range before {
-		incoming[m.to] = incoming[m.to].plus(m.replica, 1)
+	improves, before := a.improvementDue(), a.moves.planned
+	if !improves && !a.mayMove() {
+		a.moves.planned = nil
+		return
 	}
-	byName := map[string]*move{}
-	for _, replica := range a.mayMove() {
-		if m := a.planMove(c, replica, incoming); m != nil {
-			a.moves.planned, byName[m.name] = append(a.moves.planned, m), m
+	replicas, byName := a.localReplicas(), map[string]*move{}
+	a.moves.rates.sample(c.Now(), replicas)
+	a.moves.departures = slices.DeleteFunc(slices.Clone(a.moves.departures), func(d mover.Departure) bool {
+		return improves && d.IsOver(c.Now())
+	})
+	a.moves.planned = nil
+	for _, replica := range replicas {
+		if m := a.planMove(replica, improves); m != nil {
+			if byName[m.name] = m; !m.automatic() {
+				a.moves.planned = append(a.moves.planned, m)
+			}
 		}
 	}
 	for name := range a.moves.requested {
@@ -137,104 +160,88 @@ func (a *Actor) planMoves(c *kit.Context) {
 	for _, m := range before {
 		if byName[m.name] != m {
 			a.abortMove(c, m)
+		} else if m.automatic() {
+			a.moves.planned = append(a.moves.planned, m)
 		}
 	}
+	a.askPlanner(c, replicas, improves)
 }
 
-// mayMove returns the local replicas, unless it is certain that none has to move.
-func (a *Actor) mayMove() (replicas []*partition.Replica) {
-	possible := len(a.moves.requested)+len(a.moves.byName) > 0
-	for _, s := range a.options.Shards.All() {
-		possible = possible || a.mustLeave(s) && a.countOn(s) > 0
-	}
-	a.options.Table.Each(func(topic *partition.Topic) bool {
-		for _, replica := range topic.Replicas {
-			if possible && replica != nil {
-				replicas = append(replicas, replica)
-			}
-		}
-		return possible
-	})
-	return replicas
+// mayMove returns false if it is certain that no replica has to move.
+func (a *Actor) mayMove() bool {
+	isLeft := func(s *shard.Shard) bool { return a.mustLeave(s) && a.countOn(s) > 0 }
+	return len(a.moves.requested)+len(a.moves.byName) > 0 || slices.ContainsFunc(a.options.Shards.All(), isLeft)
 }
 
 func (a *Actor) mustLeave(s *shard.Shard) bool { return s.Surplus || a.moves.settings.Drains(s.Disk) }
 
 // planMove returns the move of a replica, or nil if it stays. A move keeps its destination while it can,
 // unless the request has changed.
-func (a *Actor) planMove(c *kit.Context, replica *partition.Replica, incoming map[*shard.Shard]load) *move {
+func (a *Actor) planMove(replica *partition.Replica, improves bool) *move {
 	name, from := replica.Name(), partition.ShardOf(replica)
 	m := a.moves.byName[name]
-	if m != nil && m.replica == replica && m.phase == recording {
+	if m != nil && m.replica != replica {
+		m = nil
+	}
+	if m != nil && m.phase == recording {
 		return m
 	}
-	disk := a.moves.requested[name]
-	if disk != "" && (disk == from.Disk || a.moves.settings.Drains(disk) || a.firstShardOf(disk) == nil) {
+	dir := a.moves.requested[name]
+	if named := a.firstShardOf(dir); dir != "" && (from.IsIn(dir) || named == nil || a.mustLeave(named)) {
 		a.dropRequest(name)
-		disk = ""
+		a.moves.pins.set(from.IsIn(dir) && a.moves.pins.Partitions[name], name)
+		dir = ""
 	}
-	if disk == "" && !a.mustLeave(from) {
+	if dir == "" && !a.mustLeave(from) {
+		if m != nil && m.automatic() && a.keepsImproving(m, improves) {
+			return m
+		}
 		return nil
 	}
-	if m == nil || m.replica != replica {
-		m = &move{replica: replica, name: name, progress: new(mover.Progress)}
+	if m == nil {
+		m = newMove(replica)
 	}
-	allowed := func(s *shard.Shard) bool {
-		if s == from || a.mustLeave(s) || s.Offline() != nil {
-			return false
-		}
-		return s.Disk == disk || disk == "" && (s.Disk == from.Disk || !a.moves.settings.Cordons(s.Disk))
-	}
-	if m.to != nil && m.disk == disk && allowed(m.to) && (m.phase != waiting || m.failure == nil) {
-		return m
-	}
-	m.disk, incoming[m.to] = disk, incoming[m.to].plus(replica, -1)
-	if to := a.destination(replica, allowed, incoming); to != m.to {
-		a.abortMove(c, m)
-		m.to, m.failure, m.furthest = to, nil, 0
-	}
-	incoming[m.to] = incoming[m.to].plus(replica, 1)
+	usable := m.to != nil && m.to.Offline() == nil && !a.mustLeave(m.to) &&
+		(dir != "" || m.to.Disk == from.Disk || !a.moves.settings.Cordons(m.to.Disk))
+	m.undecided = !usable || m.disk != dir || m.phase == waiting && m.failure != nil
+	m.disk, m.reason = dir, image.ByHand
 	return m
 }
 
-// load is what is on its way to a shard.
-type load struct {
-	replicas int
-	bytes    int64
-}
-
-func (l load) plus(replica *partition.Replica, sign int) load {
-	return load{l.replicas + sign, l.bytes + int64(sign)*sizeOf(replica)}
-}
-
-func sizeOf(replica *partition.Replica) int64 {
-	if view := replica.View(); view != nil {
-		return view.Size()
+// askPlanner gives the moves their destinations, and with improves adds the automatic ones.
+func (a *Actor) askPlanner(c *kit.Context, replicas []*partition.Replica, improves bool) {
+	if !improves && !slices.ContainsFunc(a.moves.planned, func(m *move) bool { return m.undecided }) {
+		return
 	}
-	return 0
-}
-
-// destination returns the allowed shard that suits a replica best, or nil. Space counts first. A replica
-// that only has to leave a surplus shard stays on its disk.
-func (a *Actor) destination(
-	replica *partition.Replica, allowed func(*shard.Shard) bool, incoming map[*shard.Shard]load,
-) (best *shard.Shard) {
-	rank := func(s *shard.Shard) int {
-		rank := a.countOn(s) + incoming[s].replicas
-		if s.Disk != partition.ShardOf(replica).Disk {
-			rank += 1 << 28
-		}
-		if s.Space.Free()-s.Space.Needed() < incoming[s].bytes+sizeOf(replica) {
-			rank += 1 << 29
-		}
-		return rank
+	l := a.newLayout(replicas)
+	indexes := make(map[*partition.Replica]int, len(l.replicas))
+	for index, replica := range l.replicas {
+		indexes[replica] = index
 	}
-	for _, s := range a.options.Shards.All() {
-		if allowed(s) && (best == nil || rank(s) < rank(best)) {
-			best = s
+	for _, m := range a.moves.planned {
+		var to *shard.Shard
+		switch index, online := indexes[m.replica]; {
+		case !m.undecided:
+			continue
+		case !online:
+		case m.disk != "":
+			to = l.shardAt(l.MoveTo(index, l.named(m.disk)))
+		default:
+			to = l.shardAt(l.MoveOff(index, a.moves.settings.Drains(partition.ShardOf(m.replica).Disk)))
+		}
+		if m.undecided = false; to != m.to {
+			a.abortMove(c, m)
+			m.to, m.failure, m.furthest = to, nil, 0
 		}
 	}
-	return best
+	if !improves {
+		return
+	}
+	for _, m := range a.improve(l) {
+		if a.moves.byName[m.name] == nil {
+			a.moves.planned, a.moves.byName[m.name] = append(a.moves.planned, m), m
+		}
+	}
 }
 
 func (a *Actor) countOn(s *shard.Shard) (count int) {
@@ -261,23 +268,30 @@ func (a *Actor) advanceMoves(c *kit.Context) {
 			a.beginCopy(c, m)
 			running++
 		}
-		published = append(published,
-			mover.Move{Replica: m.replica, To: m.to, Progress: m.progress, Err: m.problem()})
+		published = append(published, mover.Move{
+			Replica: m.replica, To: m.to, Reason: m.reason, Running: m.phase != waiting, Progress: m.progress,
+			Err: m.problem(),
+		})
 	}
-	a.guard(func() { a.options.Moves.Publish(published) })
+	last := &a.moves.improvement
+	a.guard(func() {
+		a.options.Moves.Publish(mover.Plan{
+			Moves: published, Held: last.held, Version: last.version, Pinned: a.moves.pins.Partitions,
+			Immobile: last.immobile, Departures: slices.Clip(a.moves.departures),
+		})
+	})
 }
 
 // obstacleOf returns why a move cannot begin, or nil.
 func (a *Actor) obstacleOf(m *move) error {
-	if disk := a.moves.requested[m.name]; m.to == nil && disk != "" {
-		return fmt.Errorf("%s is offline", disk)
-	}
 	switch local := a.names[childName(m.replica.Topic, m.replica.Partition)]; {
-	case m.to == nil:
-		return errNoShard
 	case local == nil || local.replica != m.replica || local.leaving || m.replica.Log() == nil,
 		m.replica.Offline() || partition.ShardOf(m.replica).Offline() != nil:
 		return errNotRunning
+	case m.to == nil && m.disk != "":
+		return fmt.Errorf("%s is offline", m.disk)
+	case m.to == nil:
+		return errNoShard
 	case m.replica.IsDamaged():
 		return errDamaged
 	case a.leftoverOn(m.to, m.name) != nil:
@@ -294,6 +308,8 @@ func (m *move) problem() error {
 	switch {
 	case m.phase == recording:
 		return errNotRecorded
+	case m.automatic():
+		return nil
 	case m.phase == copying && m.progress.FallsBehind():
 		return errFallsBehind
 	case m.phase == waiting && m.ticks >= obstacleTicks:

@@ -11,7 +11,7 @@ import (
 )
 
 // AlterLogDirs asks to move local replicas to other disks (KIP-113). The reply, LogDirsAltered, comes when
-// the request is durable. Naming the disk that has a replica cancels its move.
+// the request is durable. Naming the disk that has a replica cancels its move. Either pins the replica.
 type AlterLogDirs struct {
 	Replicas []LogDir
 	ReplyTo  kit.Address
@@ -22,7 +22,7 @@ type AlterLogDirs struct {
 type LogDir struct {
 	Topic     string
 	Partition int32
-	Disk      string
+	Disk      string // an entry of data_dirs, or the name of a shard
 }
 
 // Refuse implements kit.Request.
@@ -50,12 +50,17 @@ func (a *Actor) onAlterLogDirs(c *kit.Context, m AlterLogDirs) {
 	}
 	a.moves.settings = a.options.Moves.Settings()
 	before, codes := maps.Clone(a.moves.requested), make([]protocol.Code, len(m.Replicas))
+	var accepted []string
 	for i, wanted := range m.Replicas {
-		codes[i] = a.alterLogDir(wanted)
+		if codes[i] = a.alterLogDir(wanted); codes[i] == protocol.None && a.hasShards() {
+			accepted = append(accepted, directoryName(wanted.Topic, wanted.Partition))
+		}
 	}
+	pinned := a.moves.pins.Partitions
+	a.moves.pins.set(true, accepted...)
 	a.moves.unsaved = a.moves.unsaved || !maps.Equal(before, a.moves.requested)
-	if !a.saveRequests(c) {
-		a.moves.requested = before
+	if !a.savePins(c) || !a.saveRequests(c) {
+		a.moves.requested, a.moves.pins.Partitions, a.moves.pins.unsaved = before, pinned, a.hasShards()
 		for i, code := range codes {
 			if code == protocol.None {
 				codes[i] = protocol.KafkaStorageError
@@ -77,7 +82,7 @@ func (a *Actor) alterLogDir(wanted LogDir) protocol.Code {
 		return protocol.LogDirNotFound
 	case disk.Offline() != nil:
 		return protocol.KafkaStorageError
-	case a.moves.settings.Cordons(wanted.Disk):
+	case a.moves.settings.Cordons(disk.Disk) || disk.Surplus:
 		return protocol.InvalidReplicaAssignment
 	case replica == nil:
 		if len(a.moves.preferred) >= maxPreferred {
@@ -90,7 +95,7 @@ func (a *Actor) alterLogDir(wanted LogDir) protocol.Code {
 		return protocol.UnknownTopicOrPartition
 	case partition.ShardOf(replica).Offline() != nil:
 		return protocol.KafkaStorageError
-	case a.shardOf(replica.Group).Disk == wanted.Disk:
+	case a.shardOf(replica.Group).IsIn(wanted.Disk):
 		delete(a.moves.requested, name)
 	default:
 		a.moves.requested[name] = wanted.Disk
@@ -101,10 +106,10 @@ func (a *Actor) alterLogDir(wanted LogDir) protocol.Code {
 	return protocol.None
 }
 
-// firstShardOf returns a shard on a disk, or nil if the node has no such disk.
-func (a *Actor) firstShardOf(disk string) *shard.Shard {
+// firstShardOf returns a shard that a directory stands for, or nil if the node has none.
+func (a *Actor) firstShardOf(dir string) *shard.Shard {
 	all := slices.Concat(a.options.Shards.All(), a.options.Shards.Unopened())
-	if i := slices.IndexFunc(all, func(s *shard.Shard) bool { return s.Disk == disk }); i >= 0 {
+	if i := slices.IndexFunc(all, func(s *shard.Shard) bool { return dir != "" && s.IsIn(dir) }); i >= 0 {
 		return all[i]
 	}
 	return nil
@@ -114,10 +119,12 @@ func (a *Actor) loadRequests(c *kit.Context) {
 	if !a.hasShards() {
 		return
 	}
+	a.loadPins(c)
 	var err error
 	if a.moves.requested, err = a.options.Shards.Home().Dir.Moves(); err != nil {
 		c.Log().Warn().Err(err).Msg("cannot read which replicas were to move to another disk; request that again")
 	}
+	a.moves.pins.set(true, slices.Collect(maps.Keys(a.moves.requested))...)
 }
 
 // saveRequests makes the requested moves durable, and reports whether that has worked.
@@ -137,21 +144,5 @@ func (a *Actor) dropRequest(name string) {
 	if _, requested := a.moves.requested[name]; requested {
 		delete(a.moves.requested, name)
 		a.moves.unsaved = true
-	}
-}
-
-// allowedShards returns where a new replica may go: to the disk that a client has asked for, or else to any
-// that is not cordoned.
-func (a *Actor) allowedShards(name string) func(*shard.Shard) bool {
-	if !a.hasShards() {
-		return nil
-	}
-	settings, disk := a.options.Moves.Settings(), a.moves.preferred[name]
-	delete(a.moves.preferred, name)
-	if first := a.firstShardOf(disk); first == nil || first.Offline() != nil || settings.Cordons(disk) {
-		disk = ""
-	}
-	return func(s *shard.Shard) bool {
-		return s.Offline() == nil && !settings.Cordons(s.Disk) && (disk == "" || s.Disk == disk)
 	}
 }

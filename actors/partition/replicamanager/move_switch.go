@@ -208,8 +208,13 @@ func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) 
 	a.addLeftover(source)
 	a.guard(func() { a.options.Shards.Assign(replica.Group, replica.ID, m.to) })
 	m.become(recording)
+	if m.disk == "" { // A drain has moved it, or the planner.
+		a.moves.pins.set(false, m.name)
+	}
+	bytes, _ := mover.SizeOf(replica)
+	a.moves.departures = append(a.moves.departures, mover.Departure{Disk: from.Disk, Bytes: bytes, At: c.Now()})
 	c.Log().Info().Str("topic", replica.Topic).Int32("partition", replica.Partition).Str("from", from.Path()).
-		Str("to", m.to.Path()).Msg("replica has moved to another shard")
+		Str("to", m.to.Path()).Stringer("reason", m.reason).Msg("replica has moved to another shard")
 	a.followPartitions(c, replica.TopicID, replica.Partition)
 	a.advanceMoves(c)
 }

@@ -32,6 +32,7 @@ type quorumCheck struct {
 	giveUp      *GiveUpDisk                    // likewise; all are nil if this node started the check
 	keepsGroups bool                           // no operator has asked for giveUp
 	needed      []BlockedPartition             // see DiskGivenUp
+	noRoom      []BlockedPartition             // likewise
 	answer      ForceRemoved
 	decided     bool
 	// needOperator lists the partitions that recover only if an operator accepts data loss. Their For field

@@ -65,6 +65,9 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 	whole := a.image == nil || a.behind || m.First ||
 		m.Image.Version()-a.image.Version() > uint64(len(m.Events)) // Each event raises the version by one.
+	if a.image != nil {
+		a.releasePins(m.Events)
+	}
 	a.image, a.behind = m.Image, false
 	if whole {
 		a.reconcile(c)
@@ -122,6 +125,7 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 		}
 	case image.PlacementAltered:
 		a.checkLeaderships(c)
+		a.reviewMoves(c)
 	case image.TopicConfigured:
 		a.configure(e.Topic)
 	case image.BrokerConfigured, image.BrokerUnregistered:

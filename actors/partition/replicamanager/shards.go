@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -29,18 +30,56 @@ func (a *Actor) shardOf(group wal.GroupID) (s *shard.Shard) {
 // to need a choice.
 func (a *Actor) place(topic *image.Topic, p image.Partition, id image.ReplicaID) (s *shard.Shard) {
 	_, isReplica := p.ReplicaOn(a.options.NodeID)
-	atHome := !isReplica || !a.options.SpreadAtOnce && !a.image.Reads(image.PolicyFormat)
 	replica := shard.Replica{
-		Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: a.adopts(p, id), AtHome: atHome,
-		Allowed: a.allowedShards(directoryName(topic.Name, p.Index)),
+		Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: a.adopts(p, id),
+		AtHome: !isReplica || !a.spreads(),
+	}
+	if a.guard(func() { s = a.options.Shards.Keeps(replica) }); s == nil {
+		s = a.chooseShard(topic, p)
 	}
 	a.guard(func() {
-		s = a.options.Shards.Place(replica)
+		a.options.Shards.Assign(p.Group, uint64(id), s)
 		for _, former := range p.Former { // Their places would keep a disk without replicas in data_dirs.
 			a.options.Shards.Release(former)
 		}
 	})
 	return s
+}
+
+// spreads reports whether replicas may be on other shards than the data directory.
+func (a *Actor) spreads() bool { return a.options.SpreadAtOnce || a.image.Reads(image.PolicyFormat) }
+
+// chooseShard returns the shard of a new replica. That is one in the directory that a client has asked for,
+// if it takes replicas.
+func (a *Actor) chooseShard(topic *image.Topic, p image.Partition) *shard.Shard {
+	name := directoryName(topic.Name, p.Index)
+	dir := a.moves.preferred[name]
+	delete(a.moves.preferred, name)
+	if first := a.firstShardOf(dir); first == nil || first.Offline() != nil ||
+		a.options.Moves.Settings().Cordons(first.Disk) {
+		dir = ""
+	}
+	a.moves.pins.set(dir != "", name)
+	l := a.placingLayout()
+	replica, reserved := a.describeNew(topic.ID, p)
+	return l.shards[l.Place(replica, l.named(dir), reserved)]
+}
+
+// placingLayout returns the layout that counts the new replicas of this turn.
+func (a *Actor) placingLayout() *layout {
+	if a.moves.placing == nil {
+		a.moves.placing = a.newLayout(a.localReplicas())
+	}
+	return a.moves.placing
+}
+
+// describeNew returns a replica that does not exist yet, and the disk that the controller has reserved for
+// it.
+func (a *Actor) describeNew(topic image.TopicID, p image.Partition) (placement.LocalReplica, string) {
+	arrival := a.options.Moves.Arrivals()[p.Group]
+	return placement.LocalReplica{
+		Group: p.Group, Topic: topic, Bytes: arrival.Bytes, Leads: p.Preferred().Broker() == a.options.NodeID,
+	}, arrival.Disk
 }
 
 // savePlaces makes the places of the replicas durable, and reports whether that has worked.

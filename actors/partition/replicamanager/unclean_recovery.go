@@ -387,7 +387,9 @@ func (a *Actor) finishCheck(one *quorumCheck) {
 		one.forceRemove.ReplyTo.Tell(one.answer)
 	}
 	if one.giveUp != nil && !one.keepsGroups {
-		one.giveUp.ReplyTo.Tell(DiskGivenUp{Needed: one.needed, Waiting: one.answer.Waiting, Err: one.answer.Err})
+		one.giveUp.ReplyTo.Tell(DiskGivenUp{
+			Needed: one.needed, Waiting: one.answer.Waiting, NoRoom: one.noRoom, Err: one.answer.Err,
+		})
 	}
 }
 

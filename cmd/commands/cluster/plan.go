@@ -33,6 +33,7 @@ func (*planCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Pri
 	}
 	printLine(out, "the plan of controller %d\n", plan.Controller)
 	printLoad(out, &plan)
+	printPlannedDisks(out, &plan)
 	printMoves(out, &plan)
 	for _, line := range show.PlanSummary(&plan) {
 		printLine(out, "%s", line)
@@ -59,6 +60,22 @@ func printLoad(out *show.Printer, plan *admin.Plan) {
 		}
 		table.Row(fmt.Sprint(n.ID), show.PlannedState(n), orDash(n.Rack), n.Replicas, show.Right(size), n.Leaders,
 			show.Right(traffic), show.Right(disk))
+	}
+	end(out, table)
+}
+
+func printPlannedDisks(out *show.Printer, plan *admin.Plan) {
+	if len(plan.Disks) == 0 {
+		return
+	}
+	table := out.Table("NODE", "PATH", "STATE", "REPLICAS", "LOCAL SIZE", "LEADERS", "DISK")
+	for _, disk := range plan.Disks {
+		percent := "-"
+		if disk.Percent >= 0 {
+			percent = fmt.Sprintf("%d %%", disk.Percent)
+		}
+		table.Row(fmt.Sprint(disk.Node), disk.Path, show.PlannedDiskState(disk), disk.Replicas,
+			show.Right(show.Bytes(disk.Bytes)), disk.Leaders, show.Right(percent))
 	}
 	end(out, table)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 type rebalanceCommand struct {
-	KeepManual bool `name:"keep-manual" help:"Leave the partitions that were placed by hand where they are."`
+	KeepManual bool `name:"keep-manual" help:"Leave the partitions and replicas that were placed by hand where they are."`
 
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
@@ -46,14 +46,14 @@ func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 	for _, text := range exceptions {
 		printLine(out, "warning: %s", show.Text(text))
 	}
-	offline := false
+	offline, full := false, false
 	for _, obstacle := range status.Obstacles {
-		offline = offline || obstacle.Offline
+		offline, full = offline || obstacle.Offline, full || obstacle.Disk
 		printLine(out, "warning: %s", show.Text(obstacle.Text))
 	}
 	if offline {
 		printLine(out, "the nodes may be uneven, because partitions with offline replicas were left out")
-	} else if len(exceptions) == 0 {
+	} else if len(exceptions) == 0 && !full {
 		printLine(out, "balanced")
 	} else {
 		printLine(out, "balanced as far as possible")

@@ -19,7 +19,7 @@ type Command struct {
 
 	List  List  `cmd:"" help:"List the data directories of the nodes, and the replicas that move between them. --json: what is not known is null."`
 	Drain Drain `cmd:"" help:"Move all replicas of a directory to the other directories of its node, and put no new ones there."`
-	Move  Move  `cmd:"" help:"Move a node's replica of one partition to another of its directories."`
+	Move  Move  `cmd:"" help:"Move a node's replica of one partition to another of its directories or shards, and keep it there."`
 
 	GiveUp GiveUp `cmd:"" name:"give-up" help:"Replace the replicas of a failed directory now, on the other directories of its node."`
 	Format Format `cmd:"" help:"Mark an empty directory on this machine as a new disk, in the place of a failed one."`

@@ -167,3 +167,19 @@ func TestMistakesChangeNothing(t *testing.T) {
 		s.expect(new(List), true, "1 /c online 1 8 ")
 	})
 }
+
+func TestMoveNamesAShard(t *testing.T) {
+	inScene(t, func(s *scene) {
+		n := s.Nodes[0]
+		s.must(n.Stop())
+		n.Config.Storage.Shards = 2
+		s.must(n.Start())
+		for _, shard := range []string{"/b/shard-1", "/b/shard-0", "/c/shard-1"} {
+			s.expect(&Move{Node: 1, Partition: "orders-0", Dir: shard + "/", Within: time.Minute}, true, "orders-0 in "+shard)
+			if _, err := n.Disk.Stat(strings.TrimSuffix(shard, "/shard-0") + "/topics/orders-0"); err != nil {
+				t.Errorf("after the move to %s: %v", shard, err)
+			}
+		}
+		s.expect(&Move{Node: 1, Partition: "orders-0", Dir: "/b/shard-2", Within: time.Minute}, false, "has no shard /b/shard-2")
+	})
+}

@@ -3,13 +3,16 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"path"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -17,7 +20,7 @@ import (
 type Move struct {
 	Node      int32  `arg:"" name:"node" help:"Id of the node."`
 	Partition string `arg:"" name:"partition" help:"The topic and the number of the partition, such as orders-3."`
-	Dir       string `arg:"" name:"dir" help:"The destination, as disk list prints it. The present directory cancels a move."`
+	Dir       string `arg:"" name:"dir" help:"The destination, as disk list prints it, or one of its shards, as in DIR/shard-1. The present directory cancels a move."`
 
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
@@ -38,7 +41,8 @@ func (m *Move) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	to, err := n.find(dirs, m.Dir)
+	disk, named := diskOf(dirs, m.Dir), path.Clean(m.Dir)
+	to, err := n.find(dirs, disk)
 	if err != nil {
 		return err
 	}
@@ -50,12 +54,18 @@ func (m *Move) Run(s *session.Session) error {
 		return fmt.Errorf("%s on node %d is cordoned or being drained, and takes no replicas", to.Dir, n.id)
 	}
 	responses, err := n.client.AlterBrokerReplicaLogDirs(s.Context, n.id,
-		kadm.AlterReplicaLogDirsReq{to.Dir: {topic: {index: {}}}})
-	if err = errors.Join(err, responses[topic][index].Err); err != nil {
+		kadm.AlterReplicaLogDirsReq{named: {topic: {index: {}}}})
+	if err = errors.Join(err, responses[topic][index].Err); errors.Is(err, kerr.LogDirNotFound) {
+		return ops.Misuse("node %d has no shard %s; disk list counts them, and the first is shard-0", n.id, named)
+	} else if err != nil {
 		return fmt.Errorf("node %d does not move %s: %w", n.id, m.Partition, err)
 	}
 	err = n.watch(s, m.Within, func(dirs kadm.DescribedLogDirs) (remainder, error) {
-		return n.leftOf(dirs, topic, index, to.Dir)
+		left, err := n.leftOf(dirs, topic, index, to.Dir)
+		if err == nil && left.replicas == 0 && named != to.Dir {
+			return n.leftInDisk(s, replica, named)
+		}
+		return left, err
 	})
 	if errors.Is(err, errStoppedWatching) {
 		return fmt.Errorf("node %d goes on moving %s; repeat the command to wait, or name %s to cancel",
@@ -63,7 +73,35 @@ func (m *Move) Run(s *session.Session) error {
 	} else if err != nil {
 		return err
 	}
-	return n.report(s, to.Dir, "node %d has %s in %s", n.id, m.Partition, to.Dir)
+	return n.report(s, to.Dir, "node %d has %s in %s", n.id, m.Partition, named)
+}
+
+// diskOf returns the directory of a shard that the user has named, and any other name as it is.
+func diskOf(dirs kadm.DescribedLogDirs, name string) string {
+	_, isDisk := dirs[path.Clean(name)]
+	if parent, base := path.Split(path.Clean(name)); !isDisk && strings.HasPrefix(base, "shard-") {
+		return parent
+	}
+	return name
+}
+
+// leftInDisk is leftOf for a replica that is on the disk of its shard. Kafka's protocol knows no shards.
+func (n node) leftInDisk(
+	s *session.Session, replica kadm.DescribedLogDirPartition, to string,
+) (remainder, error) {
+	api, err := s.Node()
+	var status admin.Status
+	if err == nil {
+		status, err = api.Of(n.id).Status(s.Context)
+	}
+	if err != nil {
+		return remainder{}, fmt.Errorf("node %d goes on with the move, but its admin API does not say how far: %w",
+			n.id, err)
+	}
+	if status.PinnedReplicas[fmt.Sprint(replica.Topic, "-", replica.Partition)] == to {
+		return remainder{}, nil
+	}
+	return remainder{replicas: 1, bytes: replica.Size}, nil
 }
 
 // leftOf returns what is left of the move of a replica.

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/storage/datadir"
@@ -214,6 +215,7 @@ func TestASlowOrFullDiskGivesAwayOnlyItsOwnLeaderships(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withOrders(t, func(t *testing.T, nodes []*faulty, bad []int32) {
+				nodes[0].post("automatic-moves", admin.AutomaticMoves{On: new(false)}) // They would empty a full disk.
 				strike(nodes[0])
 				for range 100 {
 					nodes[0].c.produce("orders", 1)

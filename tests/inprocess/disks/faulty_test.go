@@ -49,6 +49,10 @@ type faulty struct {
 
 // runFaulty is like run, with nodes that have two shards on each disk. The test gets the last one first.
 func runFaulty(t *testing.T, nodes int, test func(*testing.T, *cluster, []*faulty)) {
+	runFaultyWith(t, nodes, func(*faulty) {}, test)
+}
+
+func runFaultyWith(t *testing.T, nodes int, configure func(*faulty), test func(*testing.T, *cluster, []*faulty)) {
 	var all []*faulty
 	run(t, nodes, func(n *testcluster.Node) {
 		f := &faulty{
@@ -66,6 +70,7 @@ func runFaulty(t *testing.T, nodes int, test func(*testing.T, *cluster, []*fault
 			return nil
 		}
 		f.mount()
+		configure(f)
 		all = slices.Insert(all, 0, f)
 	}, func(t *testing.T, c *cluster) {
 		for _, f := range all {

@@ -46,7 +46,7 @@ func TestReplicasSpreadOverAllShardsAndSurviveALossOfPower(t *testing.T) {
 	})
 }
 
-func TestANewDiskGetsTheNewReplicas(t *testing.T) {
+func TestANewDiskGetsItsShareOfTheNewReplicas(t *testing.T) {
 	single := func(n *testcluster.Node) { n.Config.DataDirs = "" }
 	run(t, 1, single, func(t *testing.T, c *cluster) {
 		n := c.Nodes[0]
@@ -63,7 +63,7 @@ func TestANewDiskGetsTheNewReplicas(t *testing.T) {
 		if version := datadir.Property(n.Disk, "/disk1", "version"); version != "2" {
 			t.Errorf("the directory has version %s, which older releases would open without its shards", version)
 		}
-		c.checkListed(n, map[string]int{"/disk2#0": 3})
+		c.checkListed(n, map[string]int{"/disk2#0": 2})
 		c.checkRecords("old")
 		c.checkRecords("new")
 	})

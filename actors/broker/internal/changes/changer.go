@@ -46,11 +46,19 @@ func New(system *kit.System, node *report.Reporter, metadata, reconciler, partit
 
 // Change carries out a request of the admin API, such as admin.AddNode.
 func (c *Changer) Change(ctx context.Context, change any) error {
-	switch m := change.(type) { // A standalone node can lose data too.
+	switch m := change.(type) { // A standalone node can lose data too, and may have several disks.
 	case admin.Acknowledge:
 		return c.submit(ctx, controller.AcknowledgeLosses(m.Through))
 	case admin.GiveUpDisk:
 		return c.giveUp(ctx, m)
+	case admin.AutomaticMoves:
+		if c.report.Reconciles() {
+			return c.setAutomaticMoves(ctx, *m.On)
+		}
+	case admin.Rebalance:
+		if c.report.Reconciles() {
+			return c.submit(ctx, controller.Rebalance{KeepManual: m.KeepManual})
+		}
 	}
 	if c.report.Peers == nil {
 		return errStandalone
@@ -64,8 +72,6 @@ func (c *Changer) Change(ctx context.Context, change any) error {
 		return c.submit(ctx, controller.CancelDrain{Broker: m.ID})
 	case admin.Maintenance:
 		return c.setMaintenance(ctx, *m.ID, *m.On)
-	case admin.AutomaticMoves:
-		return c.setAutomaticMoves(ctx, *m.On)
 	case admin.Bootstrap:
 		accepted, err := kit.Ask[metadata.BootstrapAccepted](ctx, c.system, c.metadata,
 			func(replyTo kit.Address) any {
@@ -74,8 +80,6 @@ func (c *Changer) Change(ctx context.Context, change any) error {
 		return errors.Join(err, accepted.Err)
 	case admin.AddReplicas:
 		return c.submit(ctx, controller.AddReplicas{Topics: m.Topics})
-	case admin.Rebalance:
-		return c.submit(ctx, controller.Rebalance{KeepManual: m.KeepManual})
 	}
 	return fmt.Errorf("unknown kind of change %T", change)
 }
@@ -120,7 +124,7 @@ func (c *Changer) submit(ctx context.Context, request any) error {
 func (c *Changer) Plan(ctx context.Context) (admin.Plan, error) { return c.describe(ctx, true) }
 
 func (c *Changer) describe(ctx context.Context, preview bool) (admin.Plan, error) {
-	if c.report.Peers == nil {
+	if !c.report.Reconciles() {
 		return admin.Plan{}, errStandalone
 	}
 	if c.isStalled() {

@@ -39,6 +39,10 @@ func (c *Changer) giveUp(ctx context.Context, m admin.GiveUpDisk) error {
 			"back first, or remove a dead node; if their disks have failed too, give each up with --force",
 			namesOf(result.Waiting), slices.Compact(nodes)))
 	}
+	if len(result.NoRoom) > 0 {
+		clauses = append(clauses, fmt.Sprintf("the other disks of the node have no room for %s; replace the disk "+
+			"or add one, and repeat this", namesOf(result.NoRoom)))
+	}
 	if len(clauses) == 0 {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
@@ -162,6 +163,9 @@ func clientAddress(broker *image.Broker) string {
 	return net.JoinHostPort(endpoint.Host, strconv.Itoa(int(endpoint.Port)))
 }
 
+// Reconciles reports whether the node has a reconciler. Without peers it needs one only for several shards.
+func (r *Reporter) Reconciles() bool { return r.Peers != nil || r.Shards != nil && r.Shards.Several() }
+
 // addPlacement adds the work of the reconciler to a status whose partitions are counted. The plan may
 // be older than the image, so the parts of it that the image contradicts are left out.
 func (r *Reporter) addPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.NodeStatus, i *image.Image) {
@@ -170,8 +174,9 @@ func (r *Reporter) addPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.N
 		plan = new(reconciler.Report)
 	}
 	s.RackRisks = placement.RackRisks(i)
+	s.UnknownLeaderRacks = placement.UnknownLeaderRacks(i, kafkaconfig.LayersOf(i, r.Node, r.Static, nil))
 	switch {
-	case r.Peers == nil || !i.Reads(image.PlacementFormat):
+	case !r.Reconciles() || !i.Reads(image.PlacementFormat):
 	case plan.Configured:
 		s.AutomaticMoves = plan.Automatic
 	default:

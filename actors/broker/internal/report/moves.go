@@ -39,3 +39,20 @@ func (r *Reporter) moveAlarms() []admin.Alarm {
 	}
 	return alarm.For(fmt.Sprintf("node %d cannot move %d of its replicas between its disks", r.Node, stalled))
 }
+
+// pinnedReplicas returns admin.Status.PinnedReplicas.
+func (r *Reporter) pinnedReplicas() map[string]string {
+	if r.Moves == nil || len(r.Moves.Plan().Pinned) == 0 {
+		return nil
+	}
+	pinned, shards := r.Moves.Plan().Pinned, map[string]string{}
+	r.Table.Each(func(topic *partition.Topic) bool {
+		for _, replica := range topic.Replicas {
+			if replica != nil && pinned[replica.Name()] {
+				shards[replica.Name()] = partition.ShardOf(replica).Name()
+			}
+		}
+		return true
+	})
+	return shards
+}
