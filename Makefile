@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-everyday bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual verify-status restarts \
+        bench-cluster bench-everyday bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds space-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos model
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -113,6 +113,9 @@ mirror-seeds: ## simulate two clusters that mirror each other, switch and go bac
 	@$(RUNNER) test mirror-seeds -tags synctests $(LOW_PRIORITY) -run '^Test(MirrorSeeds|Standby)$$' -seeds 1000 -- \
 	  $(call among,./tests/seeded/sim ./tests/seeded/restore)
 
+space-seeds: ## simulate unequal disks that fill, fail, and are added and replaced, with 1,000 seeds
+	@$(RUNNER) test space-seeds $(LOW_PRIORITY) -run '^TestSpaceSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
+
 mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
 	@GOGC=400 CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests $(LOW_PRIORITY) -- $(call among,./examples/mistakes)
 
@@ -203,7 +206,7 @@ measure: bench-short ## print a few figures in real time: bench-short, a failove
 	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/process/hostile'
 
 sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|PolicySeeds|HealthSeeds|DiskSeeds|MirrorSeeds|Applications)$$' ./tests/seeded/sim $(SIM)
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|PolicySeeds|HealthSeeds|DiskSeeds|SpaceSeeds|MirrorSeeds|Applications)$$' ./tests/seeded/sim $(SIM)
 	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/seeded/sim ./tests/seeded/powerloss | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds

@@ -55,7 +55,7 @@ var smallSizes = sizes{
 func dedicatedScenarios() []scenario {
 	all := slices.Concat(footprintScenarios(), restartScenarios(), storedScenarios(), coordinatorScenarios(),
 		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios(), stageScenarios(),
-		unsortedScenarios(), []scenario{disksScenario, reconnectScenario})
+		unsortedScenarios(), []scenario{disksScenario, grownDisksScenario, reconnectScenario})
 	for i := range all {
 		all[i].on, all[i].cold, all[i].withoutKafka = dedicated, true, true
 	}

@@ -53,14 +53,30 @@ func floodDisks(ctx context.Context, b *bench, _ *system) (figures, error) {
 
 // rateOnDisks returns the MiB/s of a new node with count throttled disks.
 func (b *bench) rateOnDisks(ctx context.Context, count int) (rate float64, err error) {
+	err = b.onThrottledDisks(ctx, count, count, func(s *system, _ *throttledDisks) error {
+		f, topic := base, b.nextTopic()
+		f.partitions, f.spread = 4*limitedDisks, true
+		err := s.createTopic(ctx, topic, f.partitions)
+		if err == nil {
+			rate, err = b.floodThrottled(ctx, s, f, topic, count)
+		}
+		return err
+	})
+	return rate, err
+}
+
+// onThrottledDisks runs a new node that begins with some of count throttled disks.
+func (b *bench) onThrottledDisks(
+	ctx context.Context, count, used int, run func(*system, *throttledDisks) error,
+) (err error) {
 	disks, err := b.newThrottledDisks(count)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer func() { err = errors.Join(err, disks.close()) }()
 	made, err := makeChronik(ctx, b, 1)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	s := made[0]
 	defer func() {
@@ -69,14 +85,19 @@ func (b *bench) rateOnDisks(ctx context.Context, count int) (rate float64, err e
 		}
 		err = errors.Join(err, s.destroy())
 	}()
-	if err := disks.start(ctx, s); err != nil {
-		return 0, err
+	if err := s.nodes[0].moveData(disks.mounts[0]); err != nil {
+		return err
 	}
-	f, topic := base, b.nextTopic()
-	f.partitions, f.spread = 4*limitedDisks, true
-	if err := s.createTopic(ctx, topic, f.partitions); err != nil {
-		return 0, err
+	if err := disks.start(ctx, s, used); err != nil {
+		return err
 	}
+	return run(s, disks)
+}
+
+// floodThrottled returns the MiB/s of a flood of a node with count throttled disks.
+func (b *bench) floodThrottled(ctx context.Context, s *system, f flood, topic string, count int) (
+	rate float64, err error,
+) {
 	load, err := f.connect(b, s, topic)
 	if err != nil {
 		return 0, err
@@ -122,14 +143,11 @@ func (b *bench) newThrottledDisks(count int) (*throttledDisks, error) {
 	return d, nil
 }
 
-// start starts a single node with a directory on each disk, and puts it under the throttle.
-func (d *throttledDisks) start(ctx context.Context, s *system) error {
+// start starts a single node with a directory on each of the first disks, and puts it under the throttle.
+func (d *throttledDisks) start(ctx context.Context, s *system, count int) error {
 	node := s.nodes[0]
-	if err := node.moveData(d.mounts[0]); err != nil {
-		return err
-	}
 	var further []string
-	for _, mount := range d.mounts[1:] {
+	for _, mount := range d.mounts[1:count] {
 		dir := filepath.Join(mount, "data")
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			return err

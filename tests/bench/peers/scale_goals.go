@@ -21,6 +21,8 @@ var scaleGoals = slices.Concat([]goal{
 	{"keyed small batches: CPU / before", "keyed", requestCPU, beforeName, "", 0.9},
 	{"one record in flight: p50 / the floor's", "serial", "p50", floorName, "", 1.2},
 	{"four disks of limited speed: throughput / one's", "four-disks", diskSpeedup, "", "", 3.5},
+	{"grown from one disk to four: producing / before", "grown-disks", grownProducing, "", "", 3.3},
+	{"grown from one disk to four: cold consuming / before", "grown-disks", grownConsuming, "", "", 3.3},
 	{"four shards: busiest serial stage / the WAL before", "stage-shards4", busiestStage, beforeName, "", 0.35},
 }, unchangedGoals())
 

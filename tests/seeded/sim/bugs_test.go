@@ -38,6 +38,7 @@ type bug struct {
 	inPolicy       string // likewise for TestPolicySeeds
 	inHealth       string // likewise for TestHealthSeeds
 	inDisks        string // likewise for TestDiskSeeds
+	inSpace        string // likewise for TestSpaceSeeds
 	inMirror       string // likewise for TestMirrorSeeds
 	inSalvage      string // likewise for TestSalvageSeeds
 	inLostDisk     string // likewise for loseDiskBesideStaleReplica, whose steps random faults seldom take
@@ -156,6 +157,9 @@ func find(t *testing.T, b *bug) {
 		}
 		if b.inDisks != "" {
 			o, want = diskOptions(seed), b.inDisks
+		}
+		if b.inSpace != "" {
+			o, want = spaceOptions(seed), b.inSpace
 		}
 		if b.inMirror != "" {
 			o, want = mirrorOptions(seed), b.inMirror

@@ -64,7 +64,7 @@ func (w *world) divergence() string {
 		}
 	}
 	switch voters := w.metadataVoters(); {
-	case len(voters) < min(3, len(w.cluster)) || w.anyLost(voters) || w.dependsOnARack(voters):
+	case len(w.cluster) > 1 && len(voters) < min(3, len(w.cluster)) || w.anyLost(voters) || w.dependsOnARack(voters):
 		return fmt.Sprintf("the metadata has the voters %v", voters)
 	case w.image.Balancing() != image.NotBalancing:
 		return "the balancing does not end"
@@ -112,7 +112,7 @@ func (w *world) leftovers(place history.Place, p image.Partition) string {
 // a replica can leave a directory without that name, which the node must not delete.
 func (n *node) stores(place history.Place) bool {
 	return slices.ContainsFunc(n.world.options.shardDirs(), func(dir string) bool {
-		_, err := partitionlog.TopicIDOf(n.disk.mem, dir+"/topics/"+nameOf(place))
+		_, err := partitionlog.TopicIDOf(n.disk.files(), dir+"/topics/"+nameOf(place))
 		return err == nil
 	})
 }

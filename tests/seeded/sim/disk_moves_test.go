@@ -58,7 +58,7 @@ func (n *node) directoriesOf(place history.Place) (shards []string) {
 		return nil
 	}
 	for _, dir := range n.world.options.shardDirs() {
-		names, _ := n.disk.mem.List(dir + "/topics")
+		names, _ := n.disk.files().List(dir + "/topics")
 		for _, name := range names {
 			if strings.TrimSuffix(name, ".1-future") == nameOf(place) {
 				shards = append(shards, dir)

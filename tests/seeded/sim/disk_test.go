@@ -31,6 +31,7 @@ type disk struct {
 
 	walWrites map[string]int64 // the position of the last write to each WAL, by its folder
 
+	sized   []*sizedDisk // all of data_dirs, with options.sized
 	further diskFault
 	written func(name string) // is called for a write to the mount point of further
 }
@@ -46,6 +47,11 @@ func (d *disk) begin() {
 func (d *disk) crash(random *rand.Rand) {
 	d.number++
 	d.mem, d.onSync = d.mem.CrashClone(random), nil
+	for _, sized := range d.sized {
+		if sized.mem != nil {
+			sized.mem = sized.mem.CrashClone(random)
+		}
+	}
 }
 
 func (d *disk) empty() { d.mem = vfs.NewMem() }
@@ -54,6 +60,9 @@ func (d *disk) empty() { d.mem = vfs.NewMem() }
 func (d *disk) view() vfs.FS {
 	number := d.number
 	var below vfs.FS = sharedFS{d.mem, d}
+	if d.sized != nil {
+		below = sizedFS{d.files(), d}
+	}
 	if d.lie != nil {
 		below = noSyncFS{below, d.lie}
 	}

@@ -105,6 +105,12 @@
 // each behaviour of the reconciler. The flags -seed and -story apply to them too, -steady sets the time of
 // the steady load, and -large the number of nodes of the large cluster.
 //
+// # Space
+//
+// TestSpaceSeeds has its own seeds, with one to four nodes whose disks differ in size; make space-seeds runs
+// 1,000. Other files fill a disk, partitions grow, and disks fail and are added and replaced, one event after
+// the other and often with a loss of power among the moves. space_test.go lists the checks.
+//
 // # Applications
 //
 // TestApplications has its own seeds, in which the clients are the actors of actors/kafkaclient. Each of

@@ -47,7 +47,9 @@ func (e logWatcher) Write(line []byte) (int, error) {
 		w.violate("node %d: %s", n.id, line)
 	}
 	if bytes.Contains(line, []byte("replica has moved to another shard")) {
-		w.exposure[movesBetweenDisks]++
+		if w.exposure[movesBetweenDisks]++; w.options.sized {
+			w.countShardMove(line)
+		}
 	}
 	if bytes.Contains(line, []byte(`"disk has failed;`)) {
 		w.exposure[disksFailed]++

@@ -95,6 +95,9 @@ func (n *node) settings() config.Config {
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 64<<10, 128<<10
 	c.Storage.SortAfter, c.Storage.SortRate = sharedlogtest.Settings(n.world.options.seed<<8 | uint64(n.id))
 	c.Log.SegmentBytes, c.Log.SegmentTime = 1<<20, 20*time.Second
+	if n.disk.sized != nil {
+		c.DataDirs = n.disk.dataDirs()
+	}
 	if configure := n.world.options.configure; configure != nil {
 		configure(&c)
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"encoding/json"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -12,6 +13,7 @@ const (
 	leaderMove  = "leader"
 	witnessMove = "witness"
 	renewalMove = "renewal"
+	shardMove   = "shard"
 )
 
 // partitionsOf iterates over all partitions of an image, including those of internal topics.
@@ -64,6 +66,14 @@ func (w *world) countMove(kind string, place history.Place, p image.Partition) {
 	if w.movesSinceFault[place]++; w.movesSinceFault[place] > maxMovesSinceFault {
 		w.violate("replicas keep moving: %s has moved %d times since the last fault", nameOf(place), w.movesSinceFault[place])
 	}
+}
+
+// countShardMove counts the move inside a node that a line of its log reports.
+func (w *world) countShardMove(line []byte) {
+	var place history.Place
+	w.expect(json.Unmarshal(line, &place) == nil, "cannot read %s", line)
+	p, _ := w.image.Topic(place.Topic).Partition(place.Partition)
+	w.countMove(shardMove, place, p)
 }
 
 // forbiddenMove returns the rule that a new move of the reconciler breaks, or "".

@@ -38,7 +38,7 @@ func reconcilerFaults() []fault {
 // onMove often adds a fault when moves begin. Moves are so short that few faults would hit them by chance.
 func (n *nemesis) onMove() {
 	w := n.world
-	if w.options.reconciling != "" && w.scheduler.now.Sub(w.lastMove) > time.Second && w.scheduler.chance(0.5) {
+	if w.options.reconciling != "" && !w.options.sized && w.scheduler.now.Sub(w.lastMove) > time.Second && w.scheduler.chance(0.5) {
 		n.later(0, w.scheduler.about(20*time.Millisecond+2*w.wire.chunkTime), n.strike)
 	}
 }

@@ -109,7 +109,7 @@ func (o *options) again() string {
 	if o.hangs {
 		test = "TestHealthSeeds"
 	}
-	if o.shards > 0 {
+	if o.shards > 0 && !o.sized {
 		test = "TestDiskSeeds"
 	}
 	if o.salvages {

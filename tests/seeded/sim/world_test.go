@@ -48,6 +48,7 @@ type options struct {
 	standbyNodes int    // of the second cluster, in TestMirrorSeeds; 0: there is none
 	hangs        bool   // the run belongs to TestHealthSeeds
 	shards       int    // on each of three disks, in TestDiskSeeds; 0: the nodes have only their data directory
+	sized        bool   // the run belongs to TestSpaceSeeds
 	salvages     bool   // the run belongs to TestSalvageSeeds
 	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
 	largeFiles   bool   // the nodes keep the default sizes of their files
