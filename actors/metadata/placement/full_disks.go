@@ -34,7 +34,9 @@ func (m *model) relieveDisks() {
 		if len(disk.node.Disks) > 0 {
 			name += " " + disk.Path
 		}
-		if disk.pinned > 0 && m.improves() {
+		if disk.percentOf(disk.overhead()-disk.Freeing) > float64(m.DiskPercent) {
+			cause = "other files than replicas take that space; remove them, or add disk space"
+		} else if disk.pinned > 0 && m.improves() {
 			cause += fmt.Sprintf("; chronik-server cluster rebalance releases what was placed there by hand (%d)",
 				disk.pinned)
 		}

@@ -71,10 +71,11 @@ func leadsLess(a, b *node) bool {
 
 // moveIntoRack moves the replica of the preferred leader. It takes the node of the witness only if it must.
 func (m *model) moveIntoRack(p *partition) {
+	requested := m.Image.Balancing() == image.BalancingOnRequest
 	for _, near := range []towardsWitness{sameRack, sameNode} {
 		var to *node
 		for _, n := range m.nodes {
-			if p.prefers(n) && n.For >= SettleTime && n.Measured && (to == nil || leadsLess(n, to)) &&
+			if p.prefers(n) && (requested || n.For >= SettleTime) && n.Measured && (to == nil || leadsLess(n, to)) &&
 				p.leaderCanMove(n, near) {
 				to = n
 			}

@@ -74,6 +74,17 @@ func TestAReplicaMovesIntoThePreferredRack(t *testing.T) {
 	}
 }
 
+func TestARebalanceDoesNotWaitForTheNodesOfTheRackToSettle(t *testing.T) {
+	c := newCluster(t, "abc")
+	c.preferRacks(c.create(3, 1, nil), "c")
+	c.do(controller.Rebalance{})
+	in := c.input()
+	in.Nodes[3] = placement.Node{Available: true, Measured: true}
+	if moves := placement.Reconcile(in).Moves; len(moves) != 2 || moves[0].To[0] != 3 || moves[1].To[0] != 3 {
+		t.Errorf("got %+v", moves)
+	}
+}
+
 func TestLeadersReturnAfterTheirRackWasRepaired(t *testing.T) {
 	c := newCluster(t, "aabbcc")
 	topic := c.create(24, 3, oneGiB)

@@ -68,6 +68,11 @@ func DescribeAt(ctx context.Context, links link.Links, node int32, preview bool)
 }
 
 func (a *Actor) onDescribe(c *kit.Context, m Describe) {
+	if a.options.Peers == nil && a.controls() { // Without peers a poll ends at once, so the report is current.
+		if a.maybePoll(c, a.input(c.Now()), placement.Plan{}, true) {
+			a.maybeEndPoll(c)
+		}
+	}
 	switch leader := a.options.Controller(); {
 	case a.controls() || a.standsIn(c.Now()):
 		m.ReplyTo.Tell(Described{Report: a.currentReport(c.Now(), m.Preview)})

@@ -48,9 +48,7 @@ func (a *Actor) measure() *nodeUsage {
 	measured := &nodeUsage{Disk: a.options.Disk(), Replicas: make(map[wal.GroupID]replicaUsage)}
 	plan, arrivals := a.options.Moves.Plan(), a.options.Moves.Arrivals()
 	if a.options.Moves.Shards.Several() {
-		disks := a.options.Moves.Disks(a.options.Moves.Settings())
-		mover.CountDepartures(disks, plan.Departures)
-		for _, disk := range disks {
+		for _, disk := range a.options.Moves.Disks(a.options.Moves.Settings()) {
 			measured.Disks = append(measured.Disks, diskUsage{Disk: disk})
 		}
 	}
@@ -64,6 +62,9 @@ func (a *Actor) measure() *nodeUsage {
 		return true
 	})
 	measured.addMoves(a.options.NodeID, plan)
+	for at := range measured.Disks {
+		mover.CountDepartures(&measured.Disks[at].Disk, plan.Departures)
+	}
 	return measured
 }
 

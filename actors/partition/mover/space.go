@@ -50,18 +50,26 @@ type Departure struct {
 	Disk  string
 	Bytes int64
 	At    time.Time
+	// Overhead is what the disk had in use besides its replicas before.
+	Overhead int64
 }
 
 // IsOver reports whether the space of the replica is free by now.
 func (d Departure) IsOver(now time.Time) bool { return now.Sub(d.At).Abs() > freeingTime }
 
-// CountDepartures sets Disk.Freeing.
-func CountDepartures(disks []placement.Disk, departures []Departure) {
+// OverheadOf returns the bytes in use that are neither replicas of a disk nor about to be freed.
+func OverheadOf(disk placement.Disk) int64 {
+	return disk.Total - disk.Free - disk.Replicas - disk.Freeing
+}
+
+// CountDepartures sets Disk.Freeing, as far as the disk does not show that the space is free already. It
+// needs Disk.Replicas.
+func CountDepartures(disk *placement.Disk, departures []Departure) {
+	var bytes, growth int64
 	for _, departure := range departures {
-		for at := range disks {
-			if disks[at].Path == departure.Disk {
-				disks[at].Freeing += departure.Bytes
-			}
+		if departure.Disk == disk.Path {
+			bytes, growth = bytes+departure.Bytes, max(growth, OverheadOf(*disk)-departure.Overhead)
 		}
 	}
+	disk.Freeing = min(bytes, growth)
 }

@@ -63,10 +63,12 @@ func (a *Actor) heldOn(selects func(*shard.Shard) bool) []checkedPartition {
 	})
 }
 
-// renewFailedShards replaces the replicas of the shards that have failed inside the data directory, as far as
-// the other replicas have a quorum. Unlike a disk, such a shard is not expected to return.
+// renewFailedShards replaces the replicas of the shards that are not expected to return, as far as the other
+// replicas have a quorum: those that have failed inside the data directory, and those of a replaced disk.
 func (a *Actor) renewFailedShards(c *kit.Context) {
-	isDue := func(s *shard.Shard) bool { return s.FailedAlone && s.FitsTwice && a.countOn(s) > 0 }
+	isDue := func(s *shard.Shard) bool {
+		return (s.FailedAlone && s.FitsTwice || a.isReplaced(s)) && a.countOn(s) > 0
+	}
 	if a.image == nil || !slices.ContainsFunc(a.options.Shards.Unopened(), isDue) || !a.registered() ||
 		len(a.recovery.checks) > 0 || !a.image.Reads(image.PolicyFormat) {
 		return
@@ -77,6 +79,14 @@ func (a *Actor) renewFailedShards(c *kit.Context) {
 	if len(partitions) > 0 {
 		a.startCheck(c, &quorumCheck{partitions: partitions, giveUp: new(GiveUpDisk), keepsGroups: true})
 	}
+}
+
+// isReplaced reports whether a new disk works in the place of a shard's, and automatic moves are on. It waits
+// until the controller has had the time to announce the sizes of the replicas.
+func (a *Actor) isReplaced(s *shard.Shard) bool {
+	inPlace := func(other *shard.Shard) bool { return other.Disk == s.Disk && other.Offline() == nil }
+	return !s.Opened() && !s.FailedAlone && a.moves.settings.Automatic && a.ticks >= 2*improveTicks &&
+		slices.ContainsFunc(a.options.Shards.All(), inPlace)
 }
 
 // decideGiveUp is quorumCheck.decide for a GiveUpDisk.
@@ -96,7 +106,7 @@ func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfi
 			i.needed = append(i.needed, blocked)
 		case plan.GivenUp == 0, plan.NewGroup && i.keepsGroups:
 			i.answer.Waiting = append(i.answer.Waiting, blocked)
-		case !plan.NewGroup && !i.keepsGroups && !a.hasRoomFor(topic.ID, p):
+		case !plan.NewGroup && !a.shardOf(p.Group).FailedAlone && !a.hasRoomFor(topic.ID, p):
 			i.noRoom = append(i.noRoom, blocked)
 		default:
 			// A replica that is renewed in its group gets a log again, which a later group may need.

@@ -50,7 +50,8 @@ type moves struct {
 	improvement improvement
 	backoffs    map[string]moveBackoff // by the name of a replica
 	departures  []mover.Departure
-	placing     *layout // for the new replicas of the present turn
+	overheads   map[string]int64 // of each disk in the last layout; see mover.Departure
+	placing     *layout          // for the new replicas of the present turn
 
 	planned []*move // in the order in which they begin
 	byName  map[string]*move
@@ -64,7 +65,8 @@ func newMoves() moves {
 	return moves{
 		pins:      pins{Pins: datadir.Pins{Partitions: map[string]bool{}}},
 		requested: map[string]string{}, preferred: map[string]string{}, backoffs: map[string]moveBackoff{},
-		byName: map[string]*move{}, workers: map[string]*worker{}, removalDue: map[*mover.Leftover]int{},
+		overheads: map[string]int64{},
+		byName:    map[string]*move{}, workers: map[string]*worker{}, removalDue: map[*mover.Leftover]int{},
 	}
 }
 

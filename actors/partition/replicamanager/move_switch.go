@@ -212,7 +212,9 @@ func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) 
 		a.moves.pins.set(false, m.name)
 	}
 	bytes, _ := mover.SizeOf(replica)
-	a.moves.departures = append(a.moves.departures, mover.Departure{Disk: from.Disk, Bytes: bytes, At: c.Now()})
+	a.moves.departures = append(a.moves.departures, mover.Departure{
+		Disk: from.Disk, Bytes: bytes, At: c.Now(), Overhead: a.moves.overheads[from.Disk],
+	})
 	c.Log().Info().Str("topic", replica.Topic).Int32("partition", replica.Partition).Str("from", from.Path()).
 		Str("to", m.to.Path()).Stringer("reason", m.reason).Msg("replica has moved to another shard")
 	a.followPartitions(c, replica.TopicID, replica.Partition)

@@ -41,7 +41,6 @@ func (a *Actor) newLayout(replicas []*partition.Replica) *layout {
 		Node: a.options.NodeID, Disks: a.options.Moves.Disks(settings), Observed: a.moves.rates.observed,
 		DiskPercent: settings.DiskPercent, Replicas: make([]placement.LocalReplica, 0, len(replicas)),
 	}
-	mover.CountDepartures(in.Disks, a.moves.departures)
 	for _, s := range a.options.Shards.All() {
 		if disk := slices.IndexFunc(in.Disks, func(d placement.Disk) bool { return d.Path == s.Disk }); disk >= 0 {
 			l.shards = append(l.shards, s)
@@ -66,6 +65,10 @@ func (a *Actor) newLayout(replicas []*partition.Replica) *layout {
 			in.Disks[in.Shards[local.To].Disk].Replicas += copied
 		}
 		l.replicas, in.Replicas = append(l.replicas, replica), append(in.Replicas, local)
+	}
+	for at := range in.Disks {
+		mover.CountDepartures(&in.Disks[at], a.moves.departures)
+		a.moves.overheads[in.Disks[at].Path] = mover.OverheadOf(in.Disks[at])
 	}
 	in.Expected = slices.Collect(maps.Values(arrivals))
 	l.ShardPlanner = placement.NewShardPlanner(in)

@@ -224,6 +224,25 @@ func TestAFullDiskIsRelievedOrNamed(t *testing.T) {
 	})
 }
 
+func TestARebalanceEndsAndNamesADiskThatOtherFilesFill(t *testing.T) {
+	runGrowing(t, 1, func(t *testing.T, c *cluster, nodes []*faulty) {
+		f := nodes[0]
+		f.Config.Reconciler.AutomaticMoves, f.Config.Storage.ReserveBytes = "off", 2<<20
+		f.reconfigure("/disk2", 1)
+		c.create("orders", 4)
+		c.load("orders", 2)
+		f.volume.SetCapacity(64 << 20)
+		c.must(vfs.WriteFileSync(f.volume, "/other", make([]byte, 50<<20)))
+		time.Sleep(5 * time.Second)
+		begun := time.Now()
+		f.rebalance("rebalance")
+		f.expectSpread("orders", 4)
+		if got := fmt.Sprint(f.plan().Obstacles); !strings.Contains(got, "other files") || time.Since(begun) > 80*time.Second {
+			t.Errorf("got the obstacles %s after %v", got, time.Since(begun))
+		}
+	})
+}
+
 func TestARepairCopiesWhatFitsAndTheRestFollowsANewDisk(t *testing.T) {
 	for _, byHand := range []bool{false, true} {
 		runFaultyWith(t, 3, func(f *faulty) {
@@ -260,7 +279,7 @@ func TestARepairCopiesWhatFitsAndTheRestFollowsANewDisk(t *testing.T) {
 			f.mount()
 			c.must(datadir.Format(f.FS, badDisk))
 			c.must(f.Start())
-			f.awaitProblem(2*shortRepairAfter, "")
+			f.awaitProblem(time.Minute, "")
 			if time.Sleep(time.Minute); f.spread("orders")[badDisk] < 4 {
 				t.Errorf("got %v after the replacement", f.spread("orders"))
 			}

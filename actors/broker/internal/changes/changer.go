@@ -55,6 +55,7 @@ func (c *Changer) Change(ctx context.Context, change any) error {
 		if c.report.Reconciles() {
 			return c.setAutomaticMoves(ctx, *m.On)
 		}
+		return fmt.Errorf("%w; before it gets further disks, set reconciler.automatic_moves", errStandalone)
 	case admin.Rebalance:
 		if c.report.Reconciles() {
 			return c.submit(ctx, controller.Rebalance{KeepManual: m.KeepManual})
