@@ -2,6 +2,7 @@ package partitionlog
 
 import (
 	"math"
+	"path"
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -96,6 +97,7 @@ func Truncated(l *Log, t Truncation) (State, error) {
 	}
 	s.producersEnd, s.open, s.snapshotOffset = s.end, nil, noOffset
 	s.shared.producers = encodeInlineProducers(producers)
+	s.shared.topicID, s.shared.name = l.config.TopicID, path.Base(l.files.dir) // A sorted log has stored neither.
 	if err := l.cutRemote(&s, min(t.stable(), s.end)); err != nil {
 		return nil, err
 	}

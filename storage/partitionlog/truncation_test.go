@@ -123,3 +123,17 @@ func (r *modelReplica) adoptTruncated(state State, end protocol.Offset) error {
 	}
 	return r.compare()
 }
+
+// The checkpoint of a log that has only segment files names no topic. It has to once it has inline producers.
+func TestASortedLogOpensAfterATruncationInsideATransaction(t *testing.T) {
+	fs, config := newMem(t), smallConfig()
+	config.TopicID = [16]byte{7}
+	l := openLog(t, fs, config, nil, Boot)
+	must(t, l.Append([]batch.Batch{inTransaction(0, 5, 2), endOf(2, 5, true)}))
+	state, err := Truncated(l, Truncation{End: 2, Open: []AbortedTransaction{{5, 0}}})
+	must(t, err)
+	l.Close()
+	if v := openLog(t, fs, config, state, Boot).View(); v.End() != 2 || v.LastStable() != 0 {
+		t.Errorf("got the end %d and the last stable offset %d, want 2 and 0", v.End(), v.LastStable())
+	}
+}
