@@ -97,7 +97,7 @@ func Truncated(l *Log, t Truncation) (State, error) {
 	}
 	s.producersEnd, s.open, s.snapshotOffset = s.end, nil, noOffset
 	s.shared.producers = encodeInlineProducers(producers)
-	s.shared.topicID, s.shared.name = l.config.TopicID, path.Base(l.files.dir) // A sorted log has stored neither.
+	s.shared.topicID, s.shared.name = l.config.TopicID, path.Base(l.files.dir) // A sorted log stores neither.
 	if err := l.cutRemote(&s, min(t.stable(), s.end)); err != nil {
 		return nil, err
 	}
