@@ -92,7 +92,10 @@ func runSpace(w *world, load writers) {
 			r.settle()
 		}
 	}
-	w.expectNoMove(2 * time.Minute)
+	if !slices.ContainsFunc(r.disks(), isAtTheLimit) {
+		w.exposure["steady loads"]++
+		w.expectNoMove(2 * time.Minute)
+	}
 	for r.replaceDisk() {
 		r.settle()
 	}
@@ -103,7 +106,12 @@ func runSpace(w *world, load writers) {
 	w.converge(0)
 }
 
-func (r *spaceRun) drawSize() int64 { return int64(20+r.scheduler.random.IntN(21)) * mebibyte }
+// isAtTheLimit reports whether the next few records may take a disk past the limit, which is a reason to move.
+func isAtTheLimit(s *sizedDisk) bool {
+	return s.percent(0) <= diskLimit && s.percent(walChurn/4) > diskLimit
+}
+
+func (r *spaceRun) drawSize() int64 { return int64(16+r.scheduler.random.IntN(13)) * mebibyte }
 
 // disks returns those that are online.
 func (r *spaceRun) disks() (disks []*sizedDisk) {
@@ -270,6 +278,11 @@ func (r *spaceRun) failDisk() bool {
 	s := n.disk.sized[1+r.scheduler.random.IntN(len(n.disk.sized)-1)]
 	r.begin("disk fails", s)
 	n.crash("a disk fails")
+	if r.scheduler.chance(0.5) { // The others have too little room for its replicas.
+		for _, other := range n.disk.sized {
+			other.foreign += max(other.size*78/100-other.used(), 0)
+		}
+	}
 	s.mem, n.disk.further = vfs.NewMem(), diskFault{dir: s.dir, unmounted: true}
 	n.disk.written = func(name string) { r.violate("node %d writes %s to a mount point", n.id, name) }
 	r.restartWithDisks(n)
@@ -316,7 +329,9 @@ func (r *spaceRun) maybeCrash() {
 		last := r.lastMove
 		r.await(20*time.Second, func() bool { return !r.lastMove.Equal(last) })
 		r.pass(r.scheduler.between(0, time.Second))
-		r.nemesis.crashOne()
+		n := r.nemesis.one()
+		n.crash("a crash")
+		n.restart(r.scheduler.between(0, 3*time.Second)) // It is back before its repair would begin.
 		r.must("all nodes serve", r.serving)
 	}
 }
