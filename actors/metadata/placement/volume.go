@@ -30,7 +30,7 @@ type Disk struct {
 	FileSystem uint64 `json:",omitempty"` // is the same for directories that share their space; 0 if unknown
 	Closed     bool   `json:",omitempty"` // it is cordoned or being drained
 	Slow       bool   `json:",omitempty"` // it is much slower than the disks of the other nodes
-	Freeing    int64  `json:",omitempty"` // what replicas that have just moved away may still occupy
+	Freeing    int64  `json:",omitempty"` // what replicas may occupy that have just left, or are not open yet
 }
 
 // Percent returns how full the disk is, rounded up as by df, or -1 if that is unknown.

@@ -92,7 +92,8 @@ func (a *Actor) onDescribe(c *kit.Context, m Describe) {
 func (a *Actor) maybePoll(c *kit.Context, in placement.Input, plan placement.Plan, busy bool) bool {
 	u, age := &a.usage, c.Now().Sub(a.usage.polled).Abs()
 	for id, node := range in.Nodes {
-		busy = busy || node.Available && u.nodes[id] == nil && in.Image.Broker(id).Reads(image.PlacementFormat)
+		isUnknown := u.nodes[id] == nil || u.nodes[id].isOpening
+		busy = busy || node.Available && isUnknown && in.Image.Broker(id).Reads(image.PlacementFormat)
 	}
 	due := !u.complete || u.placementVersion != in.Image.PlacementVersion() ||
 		age >= whileSteady(in.Image) || busy && age >= whileBusy || !u.hasAnnounced(plan.Arrivals)
@@ -166,7 +167,7 @@ func (a *Actor) answerPoll(request pollRequest) (*nodeUsage, error) {
 	a.options.Latest.store(request.Report)
 	a.options.Moves.Expect(request.Arrivals)
 	if !a.caughtUp {
-		return nil, errors.New("the node has not opened its replicas yet")
+		return nil, errors.New("the node does not know its replicas yet")
 	}
 	return a.measure(), nil
 }

@@ -23,7 +23,8 @@ type nodeUsage struct {
 	Moves   []Move      `json:"moves,omitempty"`   // that its planner has chosen
 	Version uint64      `json:"version,omitempty"` // see mover.Plan
 
-	arrivals placement.Arrivals // that the poll has announced
+	arrivals  placement.Arrivals // that the poll has announced
+	isOpening bool               // a replica is
 }
 
 type diskUsage struct {
@@ -36,6 +37,8 @@ type replicaUsage struct {
 	Bytes  int64 `json:"b,omitempty"`
 	Swing  int64 `json:"s,omitempty"` // see placement.Load
 	Served int64 `json:"t,omitempty"` // see partition.Replica.Served
+	// Opening says that the replica may be on its disk, although Bytes is 0.
+	Opening bool `json:"o,omitempty"`
 
 	// Disk and To count nodeUsage.Disks from 1. Disk is 0 if it is offline, and To unless the replica moves.
 	Disk     uint16             `json:"d,omitempty"`
@@ -81,7 +84,7 @@ func (u *nodeUsage) diskAt(path string) uint16 {
 }
 
 func (u *nodeUsage) add(replica *partition.Replica, plan *mover.Plan, expected, leads bool) {
-	var one replicaUsage
+	one := replicaUsage{Opening: mover.IsOpening(replica)}
 	if one.Bytes, one.Swing = mover.SizeOf(replica); replica.View() != nil {
 		one.Served = replica.Served()
 	}
@@ -128,6 +131,20 @@ func (u *nodeUsage) addMoves(node int32, plan *mover.Plan) {
 				FromDir: partition.ShardOf(move.Replica).Path(), ToDir: move.To.Path(),
 				BytesLeft: max(replica.Bytes-copied, 0),
 			})
+		}
+	}
+}
+
+// discountOpening keeps the replicas that the node is still opening from counting twice: with the size that
+// other nodes report, and as files that belong to no replica. The disk would look too full after a restart.
+func (u *nodeUsage) discountOpening(groups map[wal.GroupID]groupUsage) {
+	for group, replica := range u.Replicas {
+		if !replica.Opening {
+			continue
+		}
+		u.Disk.Freeing, u.isOpening = u.Disk.Freeing+groups[group].bytes, true
+		if at := int(replica.Disk) - 1; at >= 0 && at < len(u.Disks) {
+			u.Disks[at].Freeing += groups[group].bytes
 		}
 	}
 }

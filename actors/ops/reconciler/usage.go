@@ -94,6 +94,9 @@ func (u *usage) endPoll() {
 			}
 		}
 	}
+	for _, node := range u.poll.answers {
+		node.discountOpening(groups)
+	}
 	u.observed, u.seconds = u.observed+elapsed, u.seconds*decay+elapsed.Seconds()
 	u.nodes, u.groups, u.complete = u.poll.answers, groups, true
 	u.placementVersion, u.polled, u.poll = u.poll.placementVersion, u.poll.began, nil

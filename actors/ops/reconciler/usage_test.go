@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -29,6 +30,23 @@ func TestTrafficIsAveragedOverAllReplicas(t *testing.T) {
 	}
 	if u.observed != 390*time.Second {
 		t.Errorf("observed for %v", u.observed)
+	}
+}
+
+func TestAReplicaThatIsStillOpeningCountsOnce(t *testing.T) {
+	half := placement.Disk{Total: 1000, Free: 500}
+	u := usage{poll: &poll{answers: map[int32]*nodeUsage{
+		1: {Replicas: map[wal.GroupID]replicaUsage{7: {Bytes: 450}}},
+		2: {
+			Disk: half, Disks: []diskUsage{{}, {Disk: half}},
+			Replicas: map[wal.GroupID]replicaUsage{7: {Opening: true, Disk: 2}},
+		},
+	}}}
+	u.endPoll()
+	var node placement.Node
+	u.nodes[2].describe(&node, 0)
+	if node.Disk.Freeing != 450 || node.Disks[0].Freeing != 0 || node.Disks[1].Freeing != 450 {
+		t.Errorf("got %+v, want the 450 bytes to be taken off the other files of the second disk", node)
 	}
 }
 

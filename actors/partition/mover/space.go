@@ -42,6 +42,11 @@ func SizeOf(replica *partition.Replica) (bytes, swing int64) {
 	return bytes, swing
 }
 
+// IsOpening reports whether the size of a replica is about to be known.
+func IsOpening(replica *partition.Replica) bool {
+	return replica.Log() == nil && !replica.Offline() && partition.ShardOf(replica).Offline() == nil
+}
+
 // freeingTime is how long the WAL may keep the batches of a replica that has left its shard.
 const freeingTime = time.Minute
 

@@ -7,12 +7,13 @@
 //	children  partition-<topic>-<index>, mover-<topic>-<index>, cleaner
 //	owns      the tables of replicas and of leaders; requests that wait for leaders; the retention sweep;
 //	          leader announcements; leadership transfers; reassignment completion; quorum-loss checks;
-//	          the places of the replicas on the shards, and their moves
+//	          the places of the replicas on the shards, their moves, pins and write rates
 //	on panic  stopped with its children; the broker builds a new one, which reads the image again and
 //	          finds its groups running
 //	loses     requests that wait for leaders, a leadership transfer or a quorum-loss check: they are
 //	          answered, and their callers retry; the times since which nodes have been unreachable;
-//	          unfinished copies to other shards, which begin again; the disks of replicas that do not exist yet
+//	          unfinished copies to other shards, which begin again; the disks of replicas that do not exist yet;
+//	          the write rates, which are measured anew
 //	mailbox   one by one
 //	blocks    on disk at its start, while it looks for unused directories and saves the records of unknown
 //	          partitions, 4 MiB at a time; with several shards, while it records where replicas are or go

@@ -50,17 +50,12 @@ func (a *Actor) improvementDue() bool {
 	requested := a.image.Balancing() == image.BalancingOnRequest && last.version != a.image.PlacementVersion()
 	if last.planned == 0 {
 		return a.ticks >= maxOpeningTicks ||
-			(requested || a.ticks >= improveTicks) && !slices.ContainsFunc(a.localReplicas(), isOpening)
+			(requested || a.ticks >= improveTicks) && !slices.ContainsFunc(a.localReplicas(), mover.IsOpening)
 	}
 	waits := func(m *move) bool { return m.automatic() && m.phase == waiting }
 	return a.ticks-last.planned >= last.pause || last.version != a.image.PlacementVersion() ||
 		last.balancing && (!maps.Equal(last.arrivals, a.options.Moves.Arrivals()) ||
 			a.ticks > last.planned && !slices.ContainsFunc(a.moves.planned, waits))
-}
-
-// isOpening reports whether the size of a replica is about to be known.
-func isOpening(replica *partition.Replica) bool {
-	return replica.Log() == nil && !replica.Offline() && partition.ShardOf(replica).Offline() == nil
 }
 
 // keepsImproving reports whether an automatic move goes on, and starts the backoff of one that has failed.
