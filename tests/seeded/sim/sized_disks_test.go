@@ -35,13 +35,23 @@ func (s *sizedDisk) percent(more int64) float64 {
 
 func (s *sizedDisk) online() bool { return s.node.disk.further.dir != s.dir }
 
-// replicas returns the sizes of the replicas on the disk, by their names.
+// partitions returns the names of the partitions that have a directory on the disk.
+func (s *sizedDisk) partitions() (names []string) {
+	onIt := func(dir string) bool { return strings.HasPrefix(dir, s.dir) }
+	for _, place := range s.node.world.places {
+		if slices.ContainsFunc(s.node.directoriesOf(place), onIt) {
+			names = append(names, nameOf(place))
+		}
+	}
+	return names
+}
+
+// replicas returns the sizes of the open replicas on the disk, by their names.
 func (s *sizedDisk) replicas() map[string]int64 {
 	sizes := map[string]int64{}
-	for _, place := range s.node.world.places {
-		onIt := func(dir string) bool { return strings.HasPrefix(dir, s.dir) }
-		if view := s.node.view(place); view != nil && slices.ContainsFunc(s.node.directoriesOf(place), onIt) {
-			sizes[nameOf(place)] = view.Size()
+	for _, name := range s.partitions() {
+		if view := s.node.process.observer.View(name); view != nil {
+			sizes[name] = view.Size()
 		}
 	}
 	return sizes

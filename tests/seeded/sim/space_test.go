@@ -68,12 +68,21 @@ func (n *node) addSizedDisk(size int64) {
 type spaceRun struct {
 	*world
 	load    writers
-	bounds  map[*sizedDisk]int64 // on the bytes in use, during the present event
+	bounds  map[*sizedDisk]*bound // during the present event
 	filling *sizedDisk
+	levels  map[*sizedDisk]int64 // the bytes in use at the last change
+	changed time.Time            // when the use of a disk last changed, or crossed the limit
+}
+
+// bound is what moves may bring to a disk during an event.
+type bound struct {
+	bytes  int64    // that may be in use
+	before int64    // that were in use at the beginning
+	stayed []string // the replicas that were there then
 }
 
 func runSpace(w *world, load writers) {
-	r, random := &spaceRun{world: w, load: load}, w.scheduler.random
+	r, random := &spaceRun{world: w, load: load, levels: map[*sizedDisk]int64{}}, w.scheduler.random
 	r.write(func(*writer) int { return 25<<10 + random.IntN(100<<10) }, 8)
 	w.pass(20 * time.Second)
 	for _, s := range r.disks() {
@@ -84,7 +93,7 @@ func runSpace(w *world, load writers) {
 	r.setBounds()
 	r.watch()
 	r.settle()
-	events := []func() bool{r.fill, r.grow, r.failDisk, r.failDisk, r.addDisk, r.replaceDisk}
+	events := []func() bool{r.fill, r.grow, r.failDisk, r.failDisk, r.addDisk, r.replaceDisk, r.loseNode}
 	for done := 0; done < 4 && w.broken == nil; {
 		if clear(w.movesSinceFault); events[random.IntN(len(events))]() {
 			done++
@@ -92,10 +101,7 @@ func runSpace(w *world, load writers) {
 			r.settle()
 		}
 	}
-	if !slices.ContainsFunc(r.disks(), isAtTheLimit) {
-		w.exposure["steady loads"]++
-		w.expectNoMove(2 * time.Minute)
-	}
+	r.expectSteadiness()
 	for r.replaceDisk() {
 		r.settle()
 	}
@@ -106,19 +112,24 @@ func runSpace(w *world, load writers) {
 	w.converge(0)
 }
 
-// isAtTheLimit reports whether the next few records may take a disk past the limit, which is a reason to move.
-func isAtTheLimit(s *sizedDisk) bool {
-	return s.percent(0) <= diskLimit && s.percent(walChurn/4) > diskLimit
+// expectSteadiness runs until nothing has moved for two minutes. A move needs a cause: the sorting of the WAL
+// may still free or take space, and the few new records may take a disk past the limit.
+func (r *spaceRun) expectSteadiness() {
+	for last := r.lastMove; r.await(2*time.Minute, func() bool { return !r.lastMove.Equal(last) }); last = r.lastMove {
+		r.expect(r.scheduler.now.Sub(r.changed) < stillTime, "got a move under a steady load, want none")
+		r.exposure["moves after a WAL was sorted"]++
+		r.settle()
+	}
 }
 
 func (r *spaceRun) drawSize() int64 { return int64(16+r.scheduler.random.IntN(13)) * mebibyte }
 
-// disks returns those that are online.
+// disks returns those that are online, on the nodes that run.
 func (r *spaceRun) disks() (disks []*sizedDisk) {
 	for _, n := range r.cluster {
 		disks = append(disks, n.disk.sized...)
 	}
-	return slices.DeleteFunc(disks, func(s *sizedDisk) bool { return !s.online() })
+	return slices.DeleteFunc(disks, func(s *sizedDisk) bool { return !s.online() || s.node.process == nil })
 }
 
 // write has each writer write some records of a size.
@@ -138,22 +149,42 @@ func (r *spaceRun) write(size func(*writer) int, records int) {
 // setBounds begins an event. Only while replicas are lost may a move go past the limit.
 func (r *spaceRun) setBounds() {
 	repairs := r.lostReplicas() > 0 || slices.ContainsFunc(r.cluster, func(n *node) bool { return n.disk.further.dir != "" })
-	r.bounds, r.filling = map[*sizedDisk]int64{}, nil
+	r.bounds, r.filling = map[*sizedDisk]*bound{}, nil
 	for _, s := range r.disks() {
-		bound := s.size * diskLimit / 100
-		if repairs || s.used() > bound { // If all disks are above the limit, balancing still evens out the nodes.
-			bound = (max(bound, s.foreign+walChurn) + s.size - spaceReserve) / 2
+		bytes := s.size * diskLimit / 100
+		if repairs || s.used() > bytes { // If all disks are above the limit, balancing still evens out the nodes.
+			bytes = (max(bytes, s.foreign+walChurn) + s.size - spaceReserve) / 2
 		}
-		r.bounds[s] = max(bound, s.used()) + walChurn
+		r.bounds[s] = &bound{bytes: max(bytes, s.used()) + walChurn, before: s.used(), stayed: s.partitions()}
 	}
+}
+
+// isExceededByMoves reports whether a disk is past the bound, and its new replicas alone explain that. Other
+// space comes and goes: a batch is stored twice while it is sorted, and a power failure brings deleted files
+// back.
+func (b *bound) isExceededByMoves(s *sizedDisk) bool {
+	if s.used() <= b.bytes {
+		return false
+	}
+	used := b.before
+	for _, place := range s.node.world.places {
+		if name := nameOf(place); s.node.world.movesSinceFault[place] > 0 && !slices.Contains(b.stayed, name) {
+			used += s.replicas()[name]
+		}
+	}
+	return used > b.bytes
 }
 
 // watch checks the disks five times a second.
 func (r *spaceRun) watch() {
 	for _, s := range r.disks() {
-		if bound, known := r.bounds[s]; known {
+		level, limit := r.levels[s], s.size*diskLimit/100
+		if used := s.used(); max(used-level, level-used) > walChurn/16 || (used > limit) != (level > limit) {
+			r.levels[s], r.changed = used, r.scheduler.now
+		}
+		if b := r.bounds[s]; b != nil && s.node.process.serving {
 			r.expect(s.size-s.used() >= spaceReserve, "%s of node %d refuses writes for space", s.dir, s.node.id)
-			r.expect(s == r.filling || s.used() <= bound, "a move has taken %s of node %d past its limit, to %.0f %%",
+			r.expect(s == r.filling || !b.isExceededByMoves(s), "a move has taken %s of node %d past its limit, to %.0f %%",
 				s.dir, s.node.id, s.percent(0))
 		}
 	}
@@ -260,8 +291,8 @@ func (r *spaceRun) grow() bool {
 	r.log("%s grows", nameOf(busy.place))
 	r.nemesis.done["partition grows"]++
 	before := len(busy.acks)
-	for s := range r.bounds {
-		r.bounds[s] += (records + 1) * size
+	for _, b := range r.bounds {
+		b.bytes += (records + 1) * size
 	}
 	busy.padding, busy.pause = size, 2*time.Second
 	r.must("the partition has grown", func() bool { return len(busy.acks) >= before+records })
@@ -318,9 +349,23 @@ func (r *spaceRun) replaceDisk() bool {
 }
 
 func (r *spaceRun) restartWithDisks(n *node) {
-	r.setBounds()
 	n.start()
+	r.setBounds()
 	r.must("all nodes serve", r.serving)
+}
+
+// loseNode stops a node until the others have repaired what they have room for.
+func (r *spaceRun) loseNode() bool {
+	if len(r.cluster) <= 3 || r.lostReplicas() > 0 {
+		return false
+	}
+	n := r.nemesis.one()
+	r.begin("node is lost", n.disk.sized[0])
+	n.crash("it is lost for long")
+	r.setBounds()
+	r.settle()
+	r.restartWithDisks(n)
+	return true
 }
 
 // maybeCrash cuts the power of a node at about the time at which moves begin.
