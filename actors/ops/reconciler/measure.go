@@ -13,7 +13,7 @@ import (
 )
 
 // nodeUsage is a node's answer to a poll. It leaves out the replicas that are empty and have had no traffic,
-// unless they are pinned or expected.
+// unless they are pinned, expected or catching up.
 type nodeUsage struct {
 	Disk     placement.Disk               `json:"disk"`
 	Replicas map[wal.GroupID]replicaUsage `json:"replicas"`
@@ -91,7 +91,7 @@ func (u *nodeUsage) add(replica *partition.Replica, plan *mover.Plan, expected, 
 	if len(plan.Pinned) > 0 && plan.Pinned[replica.Name()] {
 		one.Mobility = placement.Pinned
 	}
-	reported := expected || one != replicaUsage{}
+	reported := expected || one != replicaUsage{} || !partition.IsWhole(replica)
 	if one.Disk = u.diskOf(partition.ShardOf(replica)); one.Disk > 0 {
 		disk := &u.Disks[one.Disk-1]
 		disk.Replicas, disk.Count = disk.Replicas+one.Bytes, disk.Count+1
