@@ -48,7 +48,7 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	}
 	if bytes.Contains(line, []byte("replica has moved to another shard")) {
 		if w.exposure[movesBetweenDisks]++; w.options.sized {
-			w.countShardMove(line)
+			w.countShardMove(e.process.node, line)
 		}
 	}
 	if bytes.Contains(line, []byte(`"disk has failed;`)) {

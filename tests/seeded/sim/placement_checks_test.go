@@ -33,6 +33,11 @@ func partitionsOf(i *image.Image) func(yield func(history.Place, image.Partition
 func (w *world) checkMoves(before, after *image.Image) {
 	for place, p := range partitionsOf(after) {
 		old, existed := before.Topic(place.Topic).Partition(place.Partition)
+		for _, replica := range p.Replicas {
+			if existed && w.options.sized && !slices.Contains(old.Replicas, replica) {
+				w.nodes[replica.Broker()-1].disk.noteArrival(place)
+			}
+		}
 		switch {
 		case !existed:
 			w.factors[place] = len(p.Target())
@@ -69,10 +74,11 @@ func (w *world) countMove(kind string, place history.Place, p image.Partition) {
 }
 
 // countShardMove counts the move inside a node that a line of its log reports.
-func (w *world) countShardMove(line []byte) {
+func (w *world) countShardMove(n *node, line []byte) {
 	var place history.Place
 	w.expect(json.Unmarshal(line, &place) == nil, "cannot read %s", line)
 	p, _ := w.image.Topic(place.Topic).Partition(place.Partition)
+	n.disk.noteArrival(place)
 	w.countMove(shardMove, place, p)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/txn/history"
 )
 
 // sizedDisk is an entry of data_dirs with a file system of its own, in TestSpaceSeeds.
@@ -55,6 +56,12 @@ func (s *sizedDisk) replicas() map[string]int64 {
 		}
 	}
 	return sizes
+}
+
+func (d *disk) noteArrival(place history.Place) {
+	if d.arrived != nil {
+		d.arrived[nameOf(place)] = true
+	}
 }
 
 // files returns the file systems of a node together.

@@ -78,7 +78,6 @@ type spaceRun struct {
 type bound struct {
 	bytes  int64    // that may be in use
 	before int64    // that were in use at the beginning
-	stayed []string // the replicas that were there then
 }
 
 func runSpace(w *world, load writers) {
@@ -151,11 +150,12 @@ func (r *spaceRun) setBounds() {
 	repairs := r.lostReplicas() > 0 || slices.ContainsFunc(r.cluster, func(n *node) bool { return n.disk.further.dir != "" })
 	r.bounds, r.filling = map[*sizedDisk]*bound{}, nil
 	for _, s := range r.disks() {
+		s.node.disk.arrived = map[string]bool{}
 		bytes := s.size * diskLimit / 100
 		if repairs || s.used() > bytes { // If all disks are above the limit, balancing still evens out the nodes.
 			bytes = (max(bytes, s.foreign+walChurn) + s.size - spaceReserve) / 2
 		}
-		r.bounds[s] = &bound{bytes: max(bytes, s.used()) + walChurn, before: s.used(), stayed: s.partitions()}
+		r.bounds[s] = &bound{bytes: max(bytes, s.used()) + walChurn, before: s.used()}
 	}
 }
 
@@ -167,9 +167,9 @@ func (b *bound) isExceededByMoves(s *sizedDisk) bool {
 		return false
 	}
 	used := b.before
-	for _, place := range s.node.world.places {
-		if name := nameOf(place); s.node.world.movesSinceFault[place] > 0 && !slices.Contains(b.stayed, name) {
-			used += s.replicas()[name]
+	for name, bytes := range s.replicas() {
+		if s.node.disk.arrived[name] {
+			used += bytes
 		}
 	}
 	return used > b.bytes
