@@ -206,7 +206,7 @@ measure: bench-short ## print a few figures in real time: bench-short, a failove
 	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/process/hostile'
 
 sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|PolicySeeds|HealthSeeds|DiskSeeds|SpaceSeeds|MirrorSeeds|Applications)$$' ./tests/seeded/sim $(SIM)
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|PolicySeeds|HealthSeeds|DiskSeeds|SpaceSeeds|EventSeeds|MirrorSeeds|Applications)$$' ./tests/seeded/sim $(SIM)
 	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/seeded/sim ./tests/seeded/powerloss | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds

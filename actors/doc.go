@@ -7,10 +7,10 @@
 //
 //   - broker: the root actor, with the start and the controlled shutdown of a node
 //   - eventstore: a persistence provider for protoactor-go that keeps events and snapshots in Kafka topics
-//   - console: the web console, its record search, and a day of time series and events (history)
+//   - console: the web console, its record search, and a day of time series (history)
 //   - adminclient: the operations that the command line and the console share
 //   - ops: the HTTP APIs (admin, registry), backup and restore, mirrors, topic and lag metrics (exporter),
-//     and the repair, drain and balance of a cluster (reconciler)
+//     the event log (eventlog), and the repair, drain and balance of a cluster (reconciler)
 //   - kafkaclient: the producer, consumer groups and workers of an application
 //   - local: requests from actors of the same process
 //   - frontend: sockets, request ordering and backpressure (listener, conn), and Kafka connections from this
@@ -26,6 +26,7 @@
 //   - metadata: the controller, the metadata image, the bootstrap of a cluster, and Kafka requests from one
 //     broker to another (interbroker)
 //   - config: the settings
+//   - events: the kinds of events and problems, and their recorder
 //   - kit, memnet: the actor runtime, and an in-memory network
 //
 // Replication, including the ISR and snapshot transfer, is in the top-level directory raftactor. The
@@ -60,6 +61,7 @@
 //	│     └─ catchup           receives a snapshot transfer from another node
 //	├─ metadata                publishes the metadata image, and submits changes to the controller
 //	├─ audit                   writes audit events to the log and to a topic
+//	├─ events                  logs and stores what the cluster does by itself, and its problems
 //	├─ partitions              replica manager: starts and stops replicas, and runs retention
 //	│  ├─ cleaner              chooses the logs to compact, and sets the rates
 //	│  │  └─ compactor-<n>     compacts one log, or scans those of a shard
@@ -105,7 +107,7 @@
 //	│     └─ call-<id>         serves one request that waits for other actors or for the disk
 //	├─ console                 queues the searches of console users
 //	│  └─ search-<n>           runs one step of a record search
-//	├─ history                 keeps a day of throughput, latency, lag and events for the console
+//	├─ history                 keeps a day of throughput, latency and lag for the console
 //	├─ telemetry               aggregates client metrics, and forwards them to a collector
 //	├─ policy                  stores the node's settings in the policy of the cluster
 //	├─ reconciler              in a cluster: repairs, drains and balances

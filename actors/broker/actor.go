@@ -202,6 +202,10 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 		a.onDataLost(c, m)
 	case link.Refused:
 		a.onPeerRefused(c, m)
+	case link.Down:
+		a.node.onLinkDown(m)
+	case link.Up:
+		a.node.onLinkUp(m)
 	case raftactor.Offline:
 		a.onMetadataOffline(c, m)
 	case raftactor.Online:
@@ -239,6 +243,7 @@ func (a *Actor) prepare(c *kit.Context) {
 	r.root, r.events = c.Self(), a.inbox.Address(c.Self())
 	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler),
 		r.child(namePartitions))
+	r.collectEvents(c)
 	a.children = a.describeChildren()
 }
 
@@ -247,7 +252,7 @@ func (a *Actor) onShardsOpened(c *kit.Context, m disks.Opened) {
 	if a.phase != opening {
 		return // The node was stopped meanwhile.
 	}
-	a.node.shards = m.Shards
+	a.node.shards, a.node.process.IsEmpty = m.Shards, m.Shards.Home().Dir.Fresh()
 	m.Shards.Assign(image.MetadataGroup, 0, m.Shards.Home())
 	a.phase = joining
 	if err := a.node.prepare(c); err != nil {
@@ -454,12 +459,15 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 	switch {
 	case retries:
 		a.noteObstacle(c, err)
+	case !starting && isRemoval(err):
+		c.Log().Info().Err(err).Msg("node stops serving clients")
 	case !starting:
 		a.logError(c, err, "node stops serving clients")
 	case a.attempts != nil: // Start returns the error.
 		a.logError(c, err, "node cannot start")
 	}
 	a.phase, a.err = failed, err
+	a.node.recordEnd(err)
 	a.node.publish(err)
 	if a.alive(c, nameRaft) {
 		c.Stop(c.Self().Child(nameRaft))

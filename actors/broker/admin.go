@@ -44,6 +44,7 @@ func (r *resources) adminSpec() kit.Spec {
 		Recent:   r.options.Recent,
 		Change:   r.changer.Change,
 		Plan:     r.changer.Plan,
+		Events:   r.eventReader().Read,
 		Node:     r.changer.Progress,
 		Job:      changes.JobStarter(r.system, r.child(nameBackup), r.remote != nil),
 		Audit:    changes.Auditor(r.shared.Env.Audit, r.system.Now),
@@ -169,9 +170,8 @@ func (r *resources) keepsHistory() bool {
 
 func (r *resources) historySpec() kit.Spec {
 	return history.Spec(history.Options{
-		Env: r.shared.Env, StartedAt: r.report.Begun, Disks: r.shards, Load: r.shared.Metrics.Load,
+		Env: r.shared.Env, Disks: r.shards, Load: r.shared.Metrics.Load,
 		Lags: exporter.NewPage(r.exported()).Lags, Coordinators: r.loaded[image.OffsetsTopic],
-		OfflineDisks: r.report.OfflineDisks,
 	})
 }
 
@@ -194,6 +194,7 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 		ListenerUsers: r.security.listenerUsers.Names(),
 	}
 	*console.RegistryOf(host) = r.security.consoleRegistry
+	console.SetEventReader(host, r.eventReader())
 	r.pages = r.options.Pages(host)
 	return r.pages
 }

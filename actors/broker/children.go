@@ -26,6 +26,7 @@ const (
 	nameBrokers      = "brokers"
 	namePolicy       = "policy"
 	nameAudit        = audit.Name
+	nameEvents       = "events"
 	nameGroups       = "groups"
 	nameTransactions = "transactions"
 	nameLocal        = "local"
@@ -105,6 +106,7 @@ func (a *Actor) describeChildren() children {
 			subscribe: metadata.Subscribe{Who: r.root}},
 		// The audit events in the mailbox exist nowhere else.
 		{name: nameAudit, stop: 26, spec: r.auditSpec, poison: true, service: link.ServiceAudit},
+		{name: nameEvents, stop: 26, spec: r.eventLogSpec, poison: true, service: link.ServiceEvents},
 		{name: namePartitions, stop: 23, spec: r.partitionsSpec, restart: withRaft, service: link.ServiceLeaders},
 		{name: nameBrokers, stop: 17, spec: r.brokersSpec, service: link.ServiceKafka},
 		{name: namePolicy, stop: 16, spec: r.policySpec},

@@ -101,6 +101,7 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 	a.node.publish(errStopping)
 	if a.phase != failed {
 		a.phase = stopping
+		a.node.recordEnd(nil)
 	}
 	if was == serving && m.Within > 0 {
 		a.draining = true
@@ -253,6 +254,9 @@ func (a *Actor) end(stopped Stopped) {
 // onStopping also runs without a controlled shutdown, when the parent stops the broker or the broker panics.
 func (a *Actor) onStopping(c *kit.Context) {
 	a.node.layout.SetLimit(disks.StopLimit)
+	if a.phase != failed && c.Failed() == nil {
+		a.node.recordEnd(nil)
+	}
 	a.endSeries(c)
 	a.resumeDialing(c)
 	a.application.close()

@@ -6,7 +6,7 @@
 //	parent    none, or whoever embeds the node
 //	children  storage, disks, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
 //	          refetch, telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
-//	          producer, reconciler, history, registry, registrylog, registryhttp, policy, mirrors
+//	          producer, reconciler, history, registry, registrylog, registryhttp, policy, mirrors, events
 //	owns      the order in which children start and stop; the backoff between their restarts, and between
 //	          the attempts of a node of Props to start
 //	on panic  the node stops
@@ -24,7 +24,7 @@
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
 //	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming,
-//	          resync.Tick, *health.RestartError, nextAttempt
+//	          resync.Tick, *health.RestartError, nextAttempt, link.Up, link.Down
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit, metadata.Subscribe

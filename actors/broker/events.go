@@ -54,6 +54,7 @@ func (a *Actor) unsubscribe(who kit.Address) bool {
 func (a *Actor) onMoved(c *kit.Context, m replicamanager.Moved) {
 	if m.Changed {
 		a.node.report.Elections.Note(c.Now())
+		a.node.report.ExpectProblems()
 	}
 	change := a.changeOf(m.Topic, m.Partition, m.Leadership)
 	for _, s := range a.subscribers {

@@ -21,6 +21,7 @@ func (r *resources) newMonitor() *health.Monitor {
 		Node: settings.NodeID, System: r.system, Log: r.options.Log,
 		Limits: health.Limits{Silence: settings.Limits.PeerSilence, ExitAfter: settings.Limits.ExitAfterHang},
 		Sample: r.sampleHealth, Needed: r.report.Needed, Changed: r.onHealthChanged, Fenced: r.releaseClients,
+		Paused:    r.recordPause,
 		MoveLimit: int64(cmp.Or(max(settings.Reconciler.MoveRate, 0), settings.Limits.CatchupRate)),
 		Loads: func(now time.Time, node int32, load throttle.Load) {
 			r.moves.Observe(now, node, load, moveBacklog(r.report.Plan.Load()))

@@ -25,6 +25,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/actors/ops/mirror/progress"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
@@ -59,6 +60,9 @@ type resources struct {
 	events    kit.Address // the root, for events that are sent only once; see resync.Inbox
 	report    *report.Reporter
 	changer   *changes.Changer
+	process   *eventlog.Process
+	resumed   atomic.Int64 // the Unix nanoseconds at which the last pause of the process has ended
+	lostLinks []int32      // the nodes whose links have gone down, and are not up again
 	current   *metadata.Current
 	table     *partition.Table
 	leaders   *partition.Leaders

@@ -18,7 +18,7 @@
 // connects it to any node through package tunnel, which also has the format of the calls between nodes.
 //
 // Host.Routes reaches the admin API of every node (package admin), whose route table authorizes the user.
-// History reads the time series and events that the nodes keep (package history).
+// History reads the time series that the nodes keep (package history).
 // Registry reaches the schema registry: the built-in one as the user, or an external one.
 //
 // # Authentication

@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -46,6 +47,7 @@ type Host struct {
 	ListenerUsers []string
 
 	registry Registry
+	events   eventlog.Reader
 }
 
 // IsOpen reports whether there is no authentication, so that pages serve only local browsers, as Nobody.

@@ -66,9 +66,10 @@ type cell struct {
 	ended       bool
 
 	// Rarely used fields come last, so that sender and receiver touch few cache lines.
-	failure        *failureState  // owned by the turns
-	failedMessage  any            // the message at which the actor failed; owned by the turns
-	onReplace      []func()       // owned by the turns
+	failure        *failureState // owned by the turns
+	failedMessage  any           // the message at which the actor failed; owned by the turns
+	onReplace      []func()      // owned by the turns
+	onPublished    atomic.Pointer[func(any)]
 	spawnedAt      int64          // nanoseconds since the epoch
 	currentMessage currentMessage // written by the turns, read by all
 }

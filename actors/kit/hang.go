@@ -110,7 +110,7 @@ func (s *System) SetDiskSlow(slow bool) { s.diskSlow.Store(slow) }
 // advance SystemConfig.Clock by hours within one turn. With SystemConfig.Dispatcher it is the system's clock.
 func (s *System) ProgressClock() Clock { return s.progressClock }
 
-// Failure is a panic or a hang that has ended an actor with a HangPolicy.
+// Failure is a panic or a hang that has ended an actor.
 type Failure struct {
 	Path, Kind string
 	Policy     HangPolicy
@@ -118,7 +118,8 @@ type Failure struct {
 	Hung       bool
 }
 
-// TakeFailures returns the failures since its last call, oldest first and 256 at most.
+// TakeFailures returns the failures of actors with a HangPolicy since its last call, oldest first and 256 at
+// most.
 func (s *System) TakeFailures() []Failure {
 	s.failures.mu.Lock()
 	defer s.failures.mu.Unlock()
@@ -135,18 +136,22 @@ type failureList struct {
 }
 
 func (c *cell) recordFailure(reason any) {
+	_, hung := reason.(*HangError)
+	text, failures := fmt.Sprint(reason), &c.system.failures
+	failure := Failure{
+		Path: c.path(), Kind: kindOf(c.name()), Policy: c.hang, Hung: hung,
+		Reason: text[:min(len(text), longestReason)],
+	}
+	if !isExplained(reason) {
+		c.publish(failure)
+	}
 	if c.hang.Then == 0 {
 		return
 	}
-	_, hung := reason.(*HangError)
-	text, failures := fmt.Sprint(reason), &c.system.failures
 	failures.mu.Lock()
 	defer failures.mu.Unlock()
 	if len(failures.list) == maxKeptFailures {
 		failures.list = slices.Delete(failures.list, 0, 1)
 	}
-	failures.list = append(failures.list, Failure{
-		Path: c.path(), Kind: kindOf(c.name()), Policy: c.hang, Hung: hung,
-		Reason: text[:min(len(text), longestReason)],
-	})
+	failures.list = append(failures.list, failure)
 }

@@ -26,7 +26,7 @@ func newLogger(w io.Writer, recent *recentLog, level string) zerolog.Logger {
 
 func logWriter(w io.Writer, recent *recentLog) io.Writer {
 	if file, ok := w.(*os.File); ok && isatty.IsTerminal(file.Fd()) {
-		w = zerolog.ConsoleWriter{Out: w, TimeFormat: time.TimeOnly}
+		w = zerolog.ConsoleWriter{Out: w, TimeFormat: time.TimeOnly + ".000"}
 	}
 	if recent != nil {
 		w = zerolog.MultiLevelWriter(w, recent)

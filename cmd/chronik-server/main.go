@@ -15,10 +15,12 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/cmd/commands/access"
 	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/cmd/commands/bundle"
@@ -137,6 +139,7 @@ type process struct {
 }
 
 func main() {
+	zerolog.TimeFieldFormat = eventlog.TimeFormat
 	recent := new(recentLog)
 	os.Exit(run(process{
 		args: os.Args[1:], environ: os.Environ(), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr,

@@ -29,6 +29,8 @@ type Config struct {
 	Changed func(Changed)
 	// Fenced is called after a hang has ended an actor that may have kept the requests of several callers.
 	Fenced func()
+	// Paused, which may be nil, is called after the process has not run for a while.
+	Paused func(length time.Duration)
 	// MoveLimit is the rate in bytes per second at which this node accepts moves. The pings tell the peers of
 	// it.
 	MoveLimit int64
@@ -177,7 +179,9 @@ func (m *Monitor) maybeStep() bool {
 		turns: system.LongTurns(), failures: system.TakeFailures(), fenced: system.FencedTurns(),
 	}
 	if m.last = now; elapsed >= minPause {
-		in.elapsed, in.paused = 0, elapsed
+		if in.elapsed, in.paused = 0, elapsed; m.config.Paused != nil {
+			m.config.Paused(elapsed)
+		}
 	}
 	changed := m.model.step(&in)
 	m.reportLoads(now)

@@ -32,6 +32,7 @@ const (
 	ServiceHealth    Service = 18 // the health report that goes with each ping
 	ServiceRelay     Service = 19 // notices and calls that travel through a third node
 	ServiceFindings  Service = 20 // the problems that only the sending node can see
+	ServiceEvents    Service = 21 // copies of events, and reads of them
 
 	ServiceCommits Service = wire.CommitService // the commit indexes of the groups that the sender leads
 )

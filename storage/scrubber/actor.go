@@ -157,7 +157,7 @@ func (a *actor) maybeEnd(c *kit.Context, status *Status) (changed bool) {
 	}
 	if p.running() && p.Task.Kind >= endOfPass {
 		p.Ended, p.EndedAt, p.Partial, changed = p.Begun, c.Now(), true, true
-		c.Log().Info().Int64("bytes", p.Read).Dur("took", p.EndedAt.Sub(p.BegunAt)).
+		c.Log().Debug().Int64("bytes", p.Read).Dur("took", p.EndedAt.Sub(p.BegunAt)).
 			Bool("full", len(status.Unread) == 0).Msg("scrub pass has ended")
 	}
 	if p.Partial && len(status.Unread) == 0 {
@@ -180,7 +180,7 @@ func (a *actor) maybeBegin(c *kit.Context) bool {
 	for _, r := range a.retries {
 		r.due = 0
 	}
-	c.Log().Info().Uint64("pass", p.Begun).Msg("scrub pass begins")
+	c.Log().Debug().Uint64("pass", p.Begun).Msg("scrub pass begins")
 	return true
 }
 

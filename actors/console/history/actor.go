@@ -18,9 +18,7 @@ import (
 // Options are the sources of the history. The functions are called on a background task.
 type Options struct {
 	Env          *request.Env
-	StartedAt    time.Time // of the node
 	Disks        *shard.Set
-	OfflineDisks func() map[string]string // why each such disk is offline, by its path; may be nil
 	Load         func() conn.Load
 	Lags         func(context.Context) (lags []exporter.GroupLag, omitted int)
 	Coordinators *coordinatorkit.Loaded // of the groups

@@ -172,7 +172,6 @@ func TestThroughputCountsEachRecordOnceAndNotTheConsole(t *testing.T) {
 		if len(s.Skewed) != 1 || s.Skewed[0].Partition != 1 || len(s.Nodes) != 3 || len(s.Notes) > 0 {
 			c.Errorf("got %+v, want a skew of partition 1, three nodes and no notes", s)
 		}
-		c.once(s.Events, "Topic orders was created.", "Node 2 started.")
 		if math.IsNaN(c.last(orders, history.ProduceMean) + c.last(all, history.ProduceP99)) {
 			c.Error("got no produce latency")
 		}
@@ -234,10 +233,6 @@ func TestAStoppedNodeIsNamedAndCausesNoWrongSizeOrLag(t *testing.T) {
 				c.equal(string(metric), got, want)
 			}
 		}
-		c.once(c.summary().Events, "Node 3 became unreachable")
-		if events := fmt.Sprint(c.summary().Events); !strings.Contains(events, "became the leader of") {
-			c.Errorf("got %s, want new leaders", events)
-		}
 	})
 }
 
@@ -286,7 +281,6 @@ func TestARecreatedTopicHasNoPast(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		c.equal("records", c.total(orders, history.RecordsIn), 0)
 		c.equal("the current rate", c.summary().Topics["orders"].RecordsIn, 0)
-		c.once(c.summary().Events, "Topic orders was deleted.")
 	})
 }
 
@@ -309,11 +303,11 @@ func TestUsersSeeOnlyWhatTheyMayDescribe(t *testing.T) {
 		c.produce(6)
 		topic, group := acl.Topic("orders"), acl.Group("billing")
 		for want, allowed := range map[string][]acl.Resource{
-			"0 topics, 0 skewed, 0 groups, lag 0, 0 nodes, 0 events, series [0 0 0]":  nil,
-			"1 topics, 1 skewed, 0 groups, lag 0, 0 nodes, 1 events, series [0 5 0]":  {topic},
-			"0 topics, 0 skewed, 1 groups, lag 0, 0 nodes, 0 events, series [0 0 0]":  {group},
-			"1 topics, 1 skewed, 1 groups, lag 18, 0 nodes, 1 events, series [0 5 2]": {topic, group},
-			"0 topics, 0 skewed, 0 groups, lag 0, 1 nodes, 1 events, series [10 0 0]": {acl.Cluster},
+			"0 topics, 0 skewed, 0 groups, lag 0, 0 nodes, series [0 0 0]":  nil,
+			"1 topics, 1 skewed, 0 groups, lag 0, 0 nodes, series [0 5 0]":  {topic},
+			"0 topics, 0 skewed, 1 groups, lag 0, 0 nodes, series [0 0 0]":  {group},
+			"1 topics, 1 skewed, 1 groups, lag 18, 0 nodes, series [0 5 2]": {topic, group},
+			"0 topics, 0 skewed, 0 groups, lag 0, 1 nodes, series [10 0 0]": {acl.Cluster},
 		} {
 			c.reader.MayDescribe = func(resource acl.Resource) bool { return slices.Contains(allowed, resource) }
 			var series []int
@@ -324,8 +318,8 @@ func TestUsersSeeOnlyWhatTheyMayDescribe(t *testing.T) {
 				}
 			}
 			s := c.summary()
-			c.once(fmt.Sprintf("%d topics, %d skewed, %d groups, lag %v, %d nodes, %d events, series %v", len(s.Topics),
-				len(s.Skewed), len(s.Groups), s.Groups["billing"].Lag, len(s.Nodes), len(s.Events), series), want)
+			c.once(fmt.Sprintf("%d topics, %d skewed, %d groups, lag %v, %d nodes, series %v", len(s.Topics),
+				len(s.Skewed), len(s.Groups), s.Groups["billing"].Lag, len(s.Nodes), series), want)
 		}
 	})
 }

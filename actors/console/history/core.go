@@ -19,7 +19,6 @@ const (
 // core is the state of the actor.
 type core struct {
 	store   *store.Store
-	events  eventLog
 	current current
 	derived bool // current has its trends, which are computed only for a reader
 }
@@ -37,7 +36,6 @@ func (c *core) record(m *measurement) {
 	if m.sample != nil {
 		c.store.Add(m.sample)
 	}
-	c.events.add(m.at, m.events)
 	c.current, c.derived = m.current, false
 }
 
@@ -48,7 +46,7 @@ func (c *core) report(wanted selection) *report {
 		if !c.derived {
 			c.derive()
 		}
-		r.Current, r.Events = c.current, slices.Clone(c.events)
+		r.Current = c.current
 		return r
 	}
 	for tier := range min(wanted.Tier+1, len(store.Tiers)) {

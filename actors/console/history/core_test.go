@@ -76,18 +76,3 @@ func TestTheQuantileLiesInTheBucketOfItsRank(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
-
-func TestEventsAreCountedTogetherAndBounded(t *testing.T) {
-	m, log := &measurement{at: time.Unix(midnight, 0)}, eventLog{}
-	for i := range 2 * maxEvents {
-		m.noteTopics([]string{fmt.Sprint(i)}, "%s", "")
-	}
-	m.noteTopics(make([]string, 30), "", "# topic(s)")
-	m.noteTopics(make([]string, 12), "", "# topic(s)")
-	if log.add(m.at, m.events); len(log) != maxEvents || log[len(log)-1].public().Text != "42 topics" {
-		t.Errorf("got %d events up to %+v, want %d up to 42 topics", len(log), log[len(log)-1], maxEvents)
-	}
-	if log.add(m.at.Add(25*time.Hour), nil); len(log) != 0 {
-		t.Errorf("got %d events a day later, want none", len(log))
-	}
-}

@@ -1,10 +1,10 @@
-// Package history keeps a day of throughput, latency, lag, disk space and events in memory, for the charts
+// Package history keeps a day of throughput, latency, lag and disk space in memory, for the charts
 // and the overview of the console.
 //
 //	actor     history
 //	parent    broker
 //	children  none
-//	owns      this node's time series and recent events; a background task that takes one sample at a time
+//	owns      this node's time series; a background task that takes one sample at a time
 //	on panic  rebuilt by the broker; the charts say that this node's past is missing
 //	loses     the history of this node
 //	mailbox   one by one
@@ -32,9 +32,6 @@
 //	a clock jumps ahead by more than maxSampleSpan   a gap
 //	a clock is set back by more than that            the node forgets what now lies in the future
 //
-// Every node sees the events of the cluster, so a Reader takes them from the node with the longest history.
-// It adds the events that each node has about itself.
-//
 // # Wire format between nodes
 //
 //	version 1 | a selection or a report, in the encoding of package gob
@@ -46,7 +43,6 @@
 //	what                  bound                at the bound
 //	time series           25 MiB               see package store
 //	idle groups           see exporter.Lags    they are left out, and a note says so
-//	events                maxEvents, one day   the oldest are dropped
 //	the wait for a node   readTimeout          its share is missing
 //
 // The counters of the last minute take another 400 bytes for each topic and 80 for each replica on the node.

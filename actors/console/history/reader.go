@@ -97,7 +97,7 @@ func tierFor(finest int, seconds int64) int {
 
 func (r Reader) mayDescribeTopic(name string) bool { return r.MayDescribe(acl.Topic(name)) }
 
-// Summary returns the current figures and the recent events.
+// Summary returns the current figures.
 func (r Reader) Summary(ctx context.Context) Summary {
 	i := r.Env.Image()
 	reports, notes := r.ask(ctx, i.Brokers(), selection{Summary: true})

@@ -30,7 +30,6 @@ type report struct {
 
 	// The summary gets the rest.
 	Current current
-	Events  []event
 }
 
 // current has a node's latest figures.

@@ -66,7 +66,6 @@ type Summary struct {
 	Groups map[string]GroupSummary // by id; a group that is absent has not been sampled yet
 	Nodes  []NodeSummary           // of the nodes that answered, by id; needs Describe on the cluster
 	Skewed []Skew                  // the worst first, at most one for each topic
-	Events []Event                 // the newest first
 	Notes  []string                // sentences that say what is missing; a page has to show them
 }
 
@@ -110,12 +109,4 @@ type Skew struct {
 	Metric     Metric  // BytesIn or Size
 	Value      float64 // of the partition
 	Share      float64 // of the topic's total, from 0 to 1
-}
-
-// Event is a change in the cluster.
-type Event struct {
-	At      time.Time
-	Text    string // a sentence, such as "Node 2 is unreachable."
-	Warning bool
-	Topic   string // the topic that it is about, or empty
 }

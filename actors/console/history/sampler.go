@@ -31,19 +31,18 @@ type measurement struct {
 	at      time.Time
 	sample  *store.Sample // nil at the start and after a jump of the clock
 	current current
-	events  []event
 	deleted []string // the keys of deleted topics
 }
 
 // sampler turns the node's counters and state into measurements.
 type sampler struct {
 	Options
-	readAt   time.Time // of the last reading of the counters
-	latest   int64     // the Unix time up to which samples have been taken
-	load     conn.Load
-	traffic  trafficMeter
-	lag      lagMeter
-	observer observer
+	readAt  time.Time // of the last reading of the counters
+	latest  int64     // the Unix time up to which samples have been taken
+	load    conn.Load
+	traffic trafficMeter
+	lag     lagMeter
+	image   *image.Image // of the last reading
 }
 
 func newSampler(options Options) *sampler {
@@ -59,8 +58,8 @@ func (s *sampler) measure(ctx context.Context) *measurement {
 	}
 	s.measureNode(seconds, &sample.Node, &m.current)
 	sample.Node[store.ClusterSize] = float32(len(i.Brokers()))
-	elected := s.traffic.measure(s.Env.Replicas, i, seconds, sample, &m.current)
-	s.observer.observe(&s.Options, i, elected, m)
+	s.traffic.measure(s.Env.Replicas, i, seconds, sample, &m.current)
+	m.deleted, s.image = deletedTopics(s.image, i), i
 	s.lag.refresh(ctx, &s.Options, m.at)
 	s.lag.fill(i, sample, &m.current)
 	return m
@@ -99,6 +98,19 @@ func (s *sampler) measureNode(seconds float64, row *store.NodeRow, now *current)
 	now.Node = NodeSummary{ID: s.Env.NodeID, DiskUsed: used, DiskFree: free}
 	now.Usable = free - float64(space.Needed)
 	row[store.DiskUsed], row[store.DiskFree] = float32(used), float32(free)
+}
+
+// deletedTopics returns the keys of the topics that only an earlier image has. That may be nil.
+func deletedTopics(before, now *image.Image) (keys []string) {
+	if before == nil || before == now {
+		return nil
+	}
+	for topic := range before.Topics() {
+		if now.TopicByID(topic.ID) == nil {
+			keys = append(keys, keyOf(topic.ID))
+		}
+	}
+	return keys
 }
 
 // keyOf returns the key of a topic in the store and in reports.

@@ -44,15 +44,7 @@ func (r Reader) mergeSummary(i *image.Image, reports []*report, notes []string) 
 				s.Groups[group.ID] = r.summarizeGroup(group)
 			}
 		}
-		for _, e := range slices.Backward(one.Events) {
-			visible := e.Topic == "" && cluster || e.Topic != "" && r.mayDescribeTopic(e.Topic)
-			if visible && (e.Own || one == oldest) {
-				s.Events = append(s.Events, e.public())
-			}
-		}
 	}
-	slices.SortStableFunc(s.Events, func(a, b Event) int { return b.At.Compare(a.At) })
-	s.Events = s.Events[:min(len(s.Events), maxEvents)]
 	return s
 }
 

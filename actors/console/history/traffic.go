@@ -44,27 +44,24 @@ type topicMeter struct {
 }
 
 type replicaMeter struct {
-	replica  *partition.Replica
-	usage    partition.Usage
-	bytesIn  window
-	followed bool // the last known leader was another node
+	replica *partition.Replica
+	usage   partition.Usage
+	bytesIn window
 }
 
 // reading is the state of one pass over the replicas.
 type reading struct {
-	node          int32
 	seconds       float64 // since the last pass; 0 if the counters only get a new baseline
 	halves        int64   // by which the windows move on
 	windowSeconds float64
-	elected       int // partitions whose leadership has come here from another node
 }
 
-// measure adds the topics to a sample and to the current figures, and returns reading.elected.
+// measure adds the topics to a sample and to the current figures.
 func (t *trafficMeter) measure(
 	table *partition.Table, i *image.Image, seconds float64, sample *store.Sample, now *current,
-) int {
+) {
 	half := halfWindow.Bucket(sample.To)
-	r := reading{node: now.Node.ID, seconds: seconds, halves: half - t.half}
+	r := reading{seconds: seconds, halves: half - t.half}
 	t.half, t.round = half, t.round+1
 	r.windowSeconds = t.seconds.add(r.halves, seconds)
 	now.Coverage = t.coverage(&r, sample)
@@ -94,7 +91,6 @@ func (t *trafficMeter) measure(
 		return true
 	})
 	maps.DeleteFunc(t.topics, func(_ image.TopicID, meter *topicMeter) bool { return meter.round != t.round })
-	return r.elected
 }
 
 // coverage returns the fraction of the window for which the node has samples.
@@ -117,7 +113,7 @@ func (t *topicMeter) measure(r *reading, replicas []*partition.Replica) (topicSh
 		}
 		if replica != nil {
 			meter.count(r, &amounts, &share)
-			meter.measureLeader(r, &share)
+			meter.measureLeader(&share)
 		}
 	}
 	row := store.TopicRow{store.TopicSize: float32(share.Size)}
@@ -150,15 +146,10 @@ func (m *replicaMeter) count(r *reading, amounts *[store.TrafficColumns]float64,
 }
 
 // measureLeader adds the replica's log to share if the replica leads its partition.
-func (m *replicaMeter) measureLeader(r *reading, share *topicShare) {
+func (m *replicaMeter) measureLeader(share *topicShare) {
 	view, leader := m.replica.Observe()
 	if view == nil || !leader.Ready {
-		m.followed = m.followed || leader.Node != partition.NoLeader && leader.Node != r.node
 		return
-	}
-	if m.followed {
-		m.followed = false
-		r.elected++
 	}
 	share.Led++
 	share.Size += float64(view.Size())

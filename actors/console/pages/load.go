@@ -24,6 +24,7 @@ func load() {
 		addNodePages()
 		addChartsPage()
 		addReconcilerPage()
+		addEventsPage()
 		addMirrorPages()
 		addOverviewPage()
 		addRecordsPage()

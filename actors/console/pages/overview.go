@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
@@ -30,7 +31,7 @@ type overview struct {
 	Lag     lagRanking
 	Busiest topicRanking
 	Skewed  list[skewedPartition]
-	Events  []history.Event
+	Events  []shownEvent
 	Nodes   list[nodeLoad]
 	Fullest nodeLoad // The disk of this node will be full first.
 }
@@ -46,9 +47,11 @@ func showOverview(v *pageRequest) (any, error) {
 	o := &overview{Status: &own}
 	var rows []nodeRow
 	var summary history.Summary
+	var recent events.Report // It has more than the page needs, since the user may not see all.
 	v.concurrently(
 		func() { rows = nodeRows(own, v.statuses(own)) },
 		func() { summary = console.History(v.host, v.who).Summary(v.ctx) },
+		func() { recent = v.events(events.Query{Limit: 5 * maxEvents}) },
 		func() { o.Clients, _ = v.clients(admin.Optional(v.ctx), &own) }, // An error shows as a dash.
 	)
 	o.Problems, o.Missing = v.problemTracker.track(alarmsOf(&own, rows)), summary.Notes
@@ -58,7 +61,7 @@ func showOverview(v *pageRequest) (any, error) {
 	}
 	o.Total = totalOf(summary.Nodes)
 	o.Lag, o.Busiest, o.Skewed = v.rankGroups(&summary), v.rankTopics(&summary, topics), v.rankSkew(&summary)
-	o.Events = summary.Events[:min(len(summary.Events), maxEvents)]
+	o.Events = newestFirst(recent.Events[max(len(recent.Events)-maxEvents, 0):])
 	loads := loadsOf(rows, summary.Nodes)
 	o.Nodes, o.Fullest = tableOf(v, "nodes", loads, nodeLoadColumns()...), firstFull(loads)
 	return o, nil

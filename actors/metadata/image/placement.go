@@ -90,6 +90,18 @@ func (r Reason) String() string {
 	return [...]string{"manual", "repair", "drain", "racks", "disk", "balance", "growth", "leaders"}[r]
 }
 
+// Cause returns the reason as a clause, or "" if it is unknown.
+func (r Reason) Cause() string {
+	if r > ForLeaderRacks {
+		return ""
+	}
+	return [...]string{
+		"a client or a command has asked for that", "a node or a disk has failed", "a node is being removed",
+		"they are to be spread over the racks", "a disk is too full", "the load is uneven",
+		"the partitions have too few replicas", "their leaders prefer other racks",
+	}[r]
+}
+
 // StateOf returns the state of a node. A node that has yet to register, for the first time or again, is
 // Active.
 func (i *Image) StateOf(node int32) NodeState {

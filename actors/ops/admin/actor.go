@@ -11,8 +11,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -46,6 +48,8 @@ type Options struct {
 	Clients func() []Client      // open connections; nil: they are not shown
 	Config  func() NodeConfig    // without secrets; nil: it is not shown
 	Recent  func() []byte        // the last lines of the log; nil: they are not shown
+	// Events reads those of all nodes, as far as a caller may describe their subjects. nil: they are not shown.
+	Events func(context.Context, events.Query, func(acl.Resource) bool) events.Report
 	// Plan and Node ask the controller; see ErrUnavailable. If one is nil, its route is not served.
 	Plan func(context.Context) (Plan, error)
 	Node func(ctx context.Context, id int32) (NodeProgress, error)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 )
 
@@ -12,16 +13,29 @@ import (
 // case and have no full stop.
 type Alarm struct {
 	// Key identifies the cause, such as "unreachable/3". It stays the same while the consequences change.
-	Key          string   `json:"key"`
-	Text         string   `json:"text"`
-	Consequences []string `json:"consequences,omitempty"`
-	Advice       string   `json:"advice,omitempty"`
-	Nodes        []int32  `json:"nodes,omitempty"` // the nodes to look at, if they are known
-	Cost         Cost     `json:"cost,omitempty"`  // the highest of the cause and its consequences
+	Key          string      `json:"key"`
+	Kind         events.Kind `json:"kind,omitempty"` // An older version leaves it out.
+	Text         string      `json:"text"`
+	Consequences []string    `json:"consequences,omitempty"`
+	Advice       string      `json:"advice,omitempty"`
+	Nodes        []int32     `json:"nodes,omitempty"` // the nodes to look at, if they are known
+	Cost         Cost        `json:"cost,omitempty"`  // the highest of the cause and its consequences
 	// AllowsRestart says that /readyz?include=cluster ignores the alarm, because a rolling restart cannot make
 	// it worse, or is its remedy.
 	AllowsRestart bool `json:"allows_restart,omitempty"`
 }
+
+// AlarmOf returns an alarm without a key and a text, with what the table of kinds says.
+func AlarmOf(kind events.Kind, nodes ...int32) Alarm {
+	row := kind.Define()
+	return Alarm{
+		Kind: kind, Nodes: nodes, Cost: Cost(row.Cost), Advice: row.Advice,
+		AllowsRestart: row.Traits&events.AllowsRestart != 0,
+	}
+}
+
+// Saying returns the alarm with a key and a text.
+func (a Alarm) Saying(key, text string) Alarm { a.Key, a.Text = key, text; return a }
 
 // String returns the whole alarm as one sentence.
 func (a Alarm) String() string {
@@ -63,6 +77,17 @@ type Findings struct {
 	// List is the whole list of problems. It is sent while a peer MissesNews, which shows it as its own.
 	List    []Alarm `json:"list,omitempty"`
 	Missing bool    `json:"-"` // The node is linked, and its findings are overdue.
+}
+
+// Count returns how many things are wrong.
+func (f Findings) Count() int {
+	count := len(f.FullDisks) + f.Offline + len(f.BrokenLinks) + len(f.Alarms)
+	for _, is := range [...]bool{f.NotServing != "", f.DiskFull != "", f.NoController} {
+		if is {
+			count++
+		}
+	}
+	return count
 }
 
 // Findings returns the part of the status that other nodes cannot see.

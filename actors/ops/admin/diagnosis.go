@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/raftactor/health"
+	"github.com/chronik-go/chronik/actors/events"
 )
 
 // diagnosis derives alarms from a status. The find methods add the causes. The explain methods then attach
@@ -32,11 +32,8 @@ func (d *diagnosis) add(one Alarm) *Alarm {
 }
 
 // addForNode adds an alarm whose text continues "node N".
-func (d *diagnosis) addForNode(kind string, node int32, text, advice string) *Alarm {
-	return d.add(Alarm{
-		Key: fmt.Sprintf("%s/%d", kind, node), Text: fmt.Sprintf("node %d %s", node, text), Advice: advice,
-		Nodes: []int32{node}, Cost: Degraded,
-	})
+func (d *diagnosis) addForNode(kind events.Kind, node int32, text string) *Alarm {
+	return d.add(AlarmOf(kind, node).Saying(fmt.Sprintf("%s/%d", kind, node), fmt.Sprintf("node %d %s", node, text)))
 }
 
 // naming returns the alarms that name at least one of the nodes.
@@ -65,22 +62,19 @@ func (d *diagnosis) explain(causes []*Alarm, symptom Alarm) {
 func (d *diagnosis) findUnreadyNodes() {
 	for _, f := range d.findings {
 		if f.DiskFull != "" {
-			alarm := d.addForNode(string(health.DiskFull), f.Node, "takes no records: "+f.DiskFull,
-				remedies[health.DiskFull])
+			alarm := d.addForNode(events.DiskFull, f.Node, "takes no records: "+f.DiskFull)
 			alarm.Cost = d.costOfStall(f.Node)
 		}
 		if len(f.FullDisks) > 0 {
-			alarm := d.addForNode(string(health.DiskFull), f.Node, "takes no records for the partitions in "+
-				strings.Join(f.FullDisks, ", ")+", for lack of space", remedies[health.DiskFull])
+			alarm := d.addForNode(events.DiskFull, f.Node, "takes no records for the partitions in "+
+				strings.Join(f.FullDisks, ", ")+", for lack of space")
 			alarm.Cost = d.costOfStall(f.Node)
 		}
 		if f.NotServing != "" {
-			d.outages = append(d.outages, d.addForNode("not-ready", f.Node, "does not serve: "+f.NotServing,
-				"if that lasts, read its log"))
+			d.outages = append(d.outages, d.addForNode(events.NotReady, f.Node, "does not serve: "+f.NotServing))
 		}
 		if disks := d.findOfflineDisks(f); f.Offline > 0 && len(disks) == 0 {
-			d.addForNode("offline-replicas", f.Node, "has given up "+counted(f.Offline, "replica", "replicas"),
-				"its log says why")
+			d.addForNode(events.OfflineReplicas, f.Node, "has given up "+counted(f.Offline, "replica", "replicas"))
 		}
 	}
 }
@@ -90,8 +84,8 @@ func (d *diagnosis) findUnreadyNodes() {
 func (d *diagnosis) findReported() {
 	for _, f := range d.findings {
 		if f.Missing && len(naming(d.alarms, f.Node)) == 0 {
-			d.addForNode(ReportedKey+"silent", f.Node, "does not report its own problems",
-				"run cluster status on that node, and read its log")
+			d.add(AlarmOf(events.Silent, f.Node).Saying(fmt.Sprint(ReportedKey, "silent/", f.Node),
+				fmt.Sprintf("node %d does not report its own problems", f.Node)))
 		}
 	}
 	for _, f := range d.findings {
@@ -165,14 +159,15 @@ func (d *diagnosis) findUnreachableNodes() {
 		for _, from := range one.from {
 			covered[[2]int32{id, from}] = one
 		}
-		kind, text := "unreachable", "cannot be reached from "+nodeList(one.from)
+		kind, text := events.Unreachable, "cannot be reached from "+nodeList(one.from)
 		if !one.Registered {
-			kind, text = "not-joined", "is expected but has not joined"
+			kind, text = events.NotJoined, "is expected but has not joined"
 		}
 		if one.reason != "" {
 			text += ": " + one.reason
 		}
-		one.alarm = d.addForNode(kind, id, text, one.advice())
+		one.alarm = d.addForNode(kind, id, text)
+		one.alarm.Advice = one.advice()
 		d.outages = append(d.outages, one.alarm)
 	}
 }
@@ -194,18 +189,15 @@ func (a *absence) advice() string {
 func (d *diagnosis) findLearners() {
 	for _, node := range d.status.Nodes {
 		if node.Learner && node.Alive && node.Registered {
-			d.addForNode("learner", node.ID, "has no vote on the metadata yet",
-				"stop no node until it has caught up and become a voter")
+			d.addForNode(events.Learner, node.ID, "has no vote on the metadata yet")
 		}
 	}
 }
 
 func (d *diagnosis) explainController() {
 	if slices.ContainsFunc(d.findings, func(f Findings) bool { return f.NoController }) {
-		d.explain(d.outages, Alarm{
-			Key: "no-controller", Text: "the metadata has no leader; topics and nodes cannot be changed",
-			Advice: "more than half of the metadata voters have to run and reach each other", Cost: Outage,
-		})
+		d.explain(d.outages, clusterAlarm(events.NoController,
+			"the metadata has no leader; topics and nodes cannot be changed"))
 	}
 }
 
@@ -269,10 +261,12 @@ func leaderless(partitions int, topics []string) Alarm {
 	if more := len(topics) - maxOfflineTopics; more > 0 {
 		text += " and " + counted(more, "more topic", "more topics")
 	}
-	return Alarm{
-		Key: "no-leader", Text: text, Cost: Outage,
-		Advice: "if no election ends this within seconds, read the logs of the nodes with the replicas",
-	}
+	return clusterAlarm(events.NoLeader, text)
+}
+
+// clusterAlarm returns the only alarm of its kind.
+func clusterAlarm(kind events.Kind, text string) Alarm {
+	return AlarmOf(kind).Saying(string(kind), text)
 }
 
 // knowsLeaders reports whether the node serves clients, which it does for consumers even with a full disk.
@@ -281,7 +275,6 @@ func (s *Status) knowsLeaders() bool { return s.Ready || s.unfit || s.Disk.Full 
 // explainUnderReplicated adds an alarm for each node whose replicas lag although nothing else is wrong with
 // it.
 func (d *diagnosis) explainUnderReplicated(s *Status) {
-	const advice = "replicas rejoin the ISR when they have caught up; if they do not, check disks and network"
 	causes := d.partitionOutages(s)
 	for _, node := range s.Nodes {
 		if node.OutOfSync == 0 {
@@ -289,23 +282,20 @@ func (d *diagnosis) explainUnderReplicated(s *Status) {
 		}
 		if len(naming(d.alarms, node.ID)) == 0 {
 			text := "has " + counted(node.OutOfSync, "replica", "replicas") + " outside the ISR"
-			d.addForNode("out-of-sync", node.ID, text, advice)
+			d.addForNode(events.OutOfSync, node.ID, text)
 		}
 		causes = append(causes, naming(d.alarms, node.ID)...)
 	}
-	d.explain(causes, Alarm{
-		Key: "under-replicated", Advice: advice, Cost: Degraded,
-		Text: counted(s.UnderReplicated, "partition is", "partitions are") + " under-replicated",
-	})
+	d.explain(causes, clusterAlarm(events.UnderReplicated,
+		counted(s.UnderReplicated, "partition is", "partitions are")+" under-replicated"))
 }
 
 func (d *diagnosis) explainObstacles() {
 	for i, obstacle := range d.status.Obstacles {
 		if !obstacle.Disk {
-			d.explain(naming(d.outages, obstacle.Node), Alarm{
-				Key: fmt.Sprintf("blocked/%d/%d", obstacle.Node, i), Text: obstacle.Text, Cost: Degraded,
-				AllowsRestart: obstacle.Growth, // Waiting does not bring these replicas.
-			})
+			blocked := AlarmOf(events.Blocked).Saying(fmt.Sprintf("blocked/%d/%d", obstacle.Node, i), obstacle.Text)
+			blocked.AllowsRestart = obstacle.Growth // Waiting does not bring these replicas.
+			d.explain(naming(d.outages, obstacle.Node), blocked)
 		}
 	}
 }

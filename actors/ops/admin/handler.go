@@ -37,7 +37,8 @@ func healthz(options Options) http.HandlerFunc {
 func index(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "chronik\n\n/metrics\n/metrics/kafka\n/healthz\n/readyz\n"+
-			"/admin/health\n/admin/status\n/admin/plan\n/admin/clients\n/admin/config\n/admin/log\n/admin/tree\n")
+			"/admin/health\n/admin/status\n/admin/plan\n/admin/events\n"+
+			"/admin/clients\n/admin/config\n/admin/log\n/admin/tree\n")
 		if options.Pprof {
 			fmt.Fprintln(w, "/debug/pprof/")
 		}

@@ -33,6 +33,8 @@ var networkErrors = []struct {
 	},
 }
 
+const lacksTLS = "it does not use TLS between nodes, so it lacks [peer_tls]"
+
 // ExplainLinkError returns the cause of a failed peer link without the wording of gRPC.
 func ExplainLinkError(text string) string {
 	reason, _ := classifyLinkError(text)
@@ -41,6 +43,9 @@ func ExplainLinkError(text string) string {
 
 // classifyLinkError also reports whether the cause is a fault that starting the peer would not end.
 func classifyLinkError(text string) (reason string, fault bool) {
+	if strings.Contains(text, "does not look like a TLS handshake") || text == lacksTLS {
+		return lacksTLS, true
+	}
 	if !linkFault.MatchString(text) {
 		for _, one := range networkErrors {
 			if one.pattern.MatchString(text) {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+
+	"github.com/chronik-go/chronik/actors/events"
 )
 
 // Acknowledge removes reports of loss. It names the last one that the caller has read, so that none goes
@@ -49,11 +51,6 @@ func (s *Status) LossReports() (texts []string) {
 
 func (d *diagnosis) findLosses() {
 	if reports := d.status.LossReports(); len(reports) > 0 {
-		d.add(Alarm{
-			Key: ReportedKey + "loss", Text: "data may have been lost", Consequences: reports,
-			Advice: "tell its owners, or restore it with --backup from before the loss, since later backups lack " +
-				"it too; then run chronik-server cluster acknowledge",
-			Cost: Loss, AllowsRestart: true,
-		})
+		d.add(AlarmOf(events.DataLoss).Saying(ReportedKey+"loss", "data may have been lost")).Consequences = reports
 	}
 }

@@ -1,25 +1,13 @@
 package admin
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/raftactor/health"
 )
-
-const linkRemedy = "let all nodes connect to each other's Raft port, in both directions"
-
-var remedies = map[health.Kind]string{
-	health.DiskHangs:  "check its disk and the kernel's log, and replace the disk if it stays so",
-	health.DiskSlow:   "see what else uses its disk, and whether that disk is failing",
-	health.DiskFull:   "free space on its disk, or shorten the retention of topics",
-	health.ActorHangs: "restart the node if that lasts, and report the stack in its log",
-	health.ActorFails: "its log says why; restart the node if that lasts",
-	health.LinkBroken: linkRemedy,
-	health.CutOff:     linkRemedy,
-}
 
 // maxHarmlessLapses is how often a node may be unhealthy before its probation is a problem.
 const maxHarmlessLapses = 2
@@ -80,7 +68,10 @@ func (d *diagnosis) addCause(node int32, cause health.Cause) {
 		d.explain(outages, Alarm{Text: fmt.Sprintf("node %d %s", node, cause.Text), Cost: Degraded})
 		return
 	}
-	alarm := d.addForNode(string(cause.Kind), node, cause.Text, cmp.Or(remedies[cause.Kind], "read its log"))
+	alarm := d.addForNode(events.Kind(cause.Kind), node, cause.Text)
+	if alarm.Cost == "" { // A newer version may know more causes.
+		alarm.Cost, alarm.Advice = Degraded, "read its log"
+	}
 	if reason := tolerance(cause); reason != "" {
 		alarm.Consequences = append(alarm.Consequences, reason)
 	}
@@ -112,7 +103,7 @@ func (s *Status) observedAlarms() (alarms []Alarm) {
 	for _, node := range s.Health {
 		isUp := func(link LinkStatus) bool { return link.Node == node.ID && link.State == LinkUp }
 		if node.CannotDial && slices.ContainsFunc(s.Links, isUp) {
-			alarms = append(alarms, Alarm{Cost: Degraded, Advice: linkRemedy, Nodes: []int32{node.ID}}.For(
+			alarms = append(alarms, AlarmOf(events.LinkBroken, node.ID).For(
 				fmt.Sprintf("node %d answers node %d, but cannot connect to it", node.ID, s.NodeID))...)
 		}
 		mayLead := node.Grade == health.Healthy && node.Reach == health.Linked && node.Probation > 0
@@ -121,10 +112,10 @@ func (s *Status) observedAlarms() (alarms []Alarm) {
 			if mayLead {
 				consequence = "it may lead during its probation, because too few other nodes are healthy"
 			}
-			alarms = append(alarms, Alarm{
-				Cost: Degraded, AllowsRestart: true, Nodes: []int32{node.ID}, Consequences: []string{consequence},
-				Advice: "the logs of the nodes name each cause; check its machine, disk and network",
-			}.For(fmt.Sprintf("node %d has been unhealthy or frozen again and again", node.ID))...)
+			alarm := AlarmOf(events.Probation, node.ID)
+			alarm.Consequences = []string{consequence}
+			alarms = append(alarms,
+				alarm.For(fmt.Sprintf("node %d has been unhealthy or frozen again and again", node.ID))...)
 		}
 	}
 	return alarms

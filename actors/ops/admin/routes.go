@@ -79,6 +79,8 @@ var table = []Route{
 	route("GET /admin/status", inspect, adminStatus, "`cluster status`").forBootstrap(),
 	route("GET /admin/plan", describeCluster, describePlan, "`cluster plan`").
 		when(func(o Options) bool { return o.Plan != nil }),
+	route("GET /admin/events", describeCluster, listEvents, "`cluster events`").
+		when(func(o Options) bool { return o.Events != nil }),
 	route("GET /admin/nodes/{id}", describeCluster, describeNode, "progress of a removal or of maintenance").
 		when(func(o Options) bool { return o.Node != nil }),
 	route("GET /admin/tree", inspect, adminTree, "`tree`").when(func(o Options) bool { return o.Tree != nil }),

@@ -180,7 +180,7 @@ func (a *compactor) logCompacted(c *kit.Context, t *task) {
 	replica := t.log.replica
 	a.metrics.done.Inc()
 	a.metrics.removed.Add(float64(a.job.Removed))
-	c.Log().Info().Str("topic", replica.Topic).Int32("partition", replica.Partition).
+	c.Log().Debug().Str("topic", replica.Topic).Int32("partition", replica.Partition).
 		Int64("read", a.job.Read).Int64("written", a.job.Written).Int64("records_removed", a.job.Removed).
 		Int("passes", a.job.Passes).Dur("took", c.Now().Sub(a.begun)).Msg("log compacted")
 	if a.job.Unreadable > 0 {

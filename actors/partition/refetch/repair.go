@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/janitor"
@@ -127,6 +128,9 @@ func (a *actor) write(c *kit.Context) {
 	case done:
 		j.describe(c.Log().Warn()).Str("source", sourceName(a.attempt.source())).
 			Msg("damaged records were fetched again")
+		repaired := events.OfNode(events.RecordsRepaired, a.options.NodeID, "has repaired damaged records")
+		repaired.Topics, repaired.Count = []string{j.Topic}, int64(j.Next-j.Base)
+		c.Publish(repaired.Because("its disk had changed them; it has fetched them again"))
 		a.repaired.Inc()
 		a.needsCheckpoint = true
 		a.endAttempt(c)

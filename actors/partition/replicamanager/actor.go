@@ -5,6 +5,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -104,11 +105,12 @@ type Actor struct {
 	completing   map[wal.GroupID]removalReport
 	barrier      readBarrier
 	transfers    pendingTransfers
+	expiring     map[wal.GroupID]events.Event // the deletions that the last retention sweep has proposed
 
 	knownRoutes map[int32]route
 	paths       map[int32]int32 // by node: the neighbour that delivered its last announcement
 
-	context   *kit.Context // only for guard
+	context   *kit.Context // only for guard and for publishing events
 	timers    resync.Timers
 	links     resync.Links
 	ticks     int

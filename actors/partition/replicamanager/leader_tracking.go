@@ -28,10 +28,11 @@ var refreshBackoff = backoff.Policy{Min: 250 * time.Millisecond, Max: 10 * time.
 
 // trackedPartition identifies the partition that a Raft group replicates.
 type trackedPartition struct {
-	topic  image.TopicID
-	index  int32
-	ready  bool  // whether it was last counted as having a ready leader
-	leader int32 // the node of the last ready leader, or partition.NoLeader
+	topic   image.TopicID
+	index   int32
+	ready   bool    // whether it was last counted as having a ready leader
+	leader  int32   // the node of the last ready leader, or partition.NoLeader
+	lagging []int32 // the nodes that are known to have left the ISR
 }
 
 // trackTopic starts tracking the leaders of a topic's partitions that are new or have a new Raft group.
@@ -156,7 +157,9 @@ func (a *Actor) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership
 	if !changed {
 		return
 	}
-	a.recount(c, id, next)
+	if a.recount(c, id, next); a.tracked[id] != nil {
+		a.publishISRChange(a.tracked[id], before, next)
+	}
 	if next.Node != before.Node || next.Epoch != before.Epoch || next.Ready != before.Ready {
 		a.tellMoved(id, next)
 	}
@@ -186,10 +189,14 @@ func (a *Actor) tellMoved(id wal.GroupID, l *partition.Leadership) {
 		return
 	}
 	changed := l.Ready && one.leader != partition.NoLeader && one.leader != l.Node
+	from := one.leader
 	if l.Ready {
 		one.leader = l.Node
 	}
 	if topic := a.followed[one.topic]; topic != nil {
+		if changed {
+			a.publishLeaderChange(topic, one.index, from, l.Node)
+		}
 		a.options.Moved.Tell(Moved{Topic: topic.Name, Partition: one.index, Leadership: l, Changed: changed})
 	}
 }

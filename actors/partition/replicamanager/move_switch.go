@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -217,6 +218,10 @@ func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) 
 	})
 	c.Log().Info().Str("topic", replica.Topic).Int32("partition", replica.Partition).Str("from", from.Path()).
 		Str("to", m.to.Path()).Stringer("reason", m.reason).Msg("replica has moved to another shard")
+	moved := events.OfNode(events.ShardMoved, a.options.NodeID, "has moved replicas from %s to %s", from.Path(),
+		m.to.Path())
+	moved.Topics, moved.Count = []string{replica.Topic}, 1
+	c.Publish(moved.Because(m.reason.Cause()))
 	a.followPartitions(c, replica.TopicID, replica.Partition)
 	a.advanceMoves(c)
 }

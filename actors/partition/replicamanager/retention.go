@@ -1,9 +1,15 @@
 package replicamanager
 
 import (
+	"fmt"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // onRetain proposes a new log start offset for every local leader that has more data than its retention
@@ -12,6 +18,7 @@ import (
 // replica, and sends no message if there is nothing to delete and no producer state.
 func (a *Actor) onRetain(c *kit.Context) {
 	now := c.Now().UnixMilli()
+	a.expiring = map[wal.GroupID]events.Event{}
 	silent := now - a.options.ProducerExpiration().Milliseconds()
 	a.options.Table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
@@ -41,11 +48,32 @@ func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent i
 	}
 	c.Log().Debug().Str("topic", replica.Topic).Int32("partition", replica.Partition).
 		Int64("log_start", int64(start)).Msg("retention advances the log start")
-	replica.Core.Tell(group.Propose{Request: partition.DeleteRecords{Offset: start}, ReplyTo: c.Self()})
+	a.expiring[replica.Group] = events.Event{
+		Kind: events.RecordsExpired, Text: "retention has deleted records", Cause: limitsOf(replica.Config().Log),
+		Count: int64(start - view.Start()), Topics: []string{replica.Topic},
+	}
+	replica.Core.Tell(group.Propose{
+		Request: partition.DeleteRecords{Offset: start}, ReplyTo: c.Self(), Token: uint64(replica.Group),
+	})
 }
 
-// onRetained logs a rejected proposal. The next sweep retries it.
+func limitsOf(config partitionlog.Config) string {
+	var limits []string
+	if config.RetentionMs >= 0 {
+		limits = append(limits, fmt.Sprint("retention.ms is ", config.RetentionMs))
+	}
+	if config.RetentionBytes >= 0 {
+		limits = append(limits, fmt.Sprint("retention.bytes is ", config.RetentionBytes))
+	}
+	return strings.Join(limits, ", and ")
+}
+
+// onRetained publishes a deletion, or logs a rejected proposal. The next sweep retries that.
 func (a *Actor) onRetained(c *kit.Context, m group.Proposed) {
+	if deletion, is := a.expiring[wal.GroupID(m.Token)]; is && m.Err == nil {
+		c.Publish(deletion)
+	}
+	delete(a.expiring, wal.GroupID(m.Token))
 	if m.Err != nil {
 		c.Log().Debug().Err(m.Err).Msg("retention could not advance the log start or expire producers")
 	}

@@ -18,6 +18,7 @@ type Command struct {
 	session.Flags
 
 	Status      statusCommand      `cmd:"" help:"Print nodes, links and partitions; the exit status is 1 if something is wrong."`
+	Events      eventsCommand      `cmd:"" help:"Print what the cluster has done by itself, and when its problems began and ended."`
 	Ready       readyCommand       `cmd:"" help:"Check that this node serves clients, whatever the others do; the exit status is 1 if it does not."`
 	Live        liveCommand        `cmd:"" help:"Check that this node needs no restart; the exit status is 1 if it does, or does not answer."`
 	CanStop     canStopCommand     `cmd:"" name:"can-stop" help:"Check that no other node is down, behind or about to stop; the exit status is 1 if this node should keep running."`

@@ -25,6 +25,9 @@ func Survey(disk *vfs.Mem, data string) map[string][]string {
 	files, kinds := Files(disk, data), map[string][]string{}
 	for _, name := range files {
 		parts, topic := strings.Split(strings.TrimPrefix(name, data+"/"), "/"), ""
+		if parts[0] == "events" { // Nothing depends on these files, and package eventlog tests their damage.
+			continue
+		}
 		if len(parts) > 2 && parts[0] == "topics" {
 			topic, _, _ = strings.Cut(parts[1], "-")
 			parts = slices.Delete(parts, 1, 2)

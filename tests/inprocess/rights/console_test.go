@@ -80,6 +80,7 @@ var consoleRoutes = []consoleRoute{
 	{route: "GET /mirrors", needs: describes},
 	{route: "GET /mirrors/{mirror}", needs: describes, status: 404}, // it has no mirror
 	{route: "GET /mirrors/{mirror}/{topic}", needs: describes, status: 404},
+	{route: "GET /events", needs: describes, hides: "has started"},
 	{route: "GET /plan", needs: describes},
 	{route: "POST /plan automatic-on", needs: alters, status: 400},
 	{route: "POST /plan automatic-off", needs: alters, status: 400},

@@ -46,6 +46,7 @@ var httpRoutes = map[string]httpRoute{
 	"GET /admin/log":                       {needs: alters},
 	"POST /admin/add-node":                 {needs: alters, status: 409, body: `{"node_id": 2, "kafka_addr": "b:1", "raft_addr": "b:2"}`},
 	"POST /admin/remove-node":              {needs: alters, status: 409, body: `{"node_id": 2}`},
+	"GET /admin/events":                    {needs: describes},
 	"GET /admin/plan":                      {needs: describes, status: 409},
 	"GET /admin/nodes/{id}":                {needs: describes, status: 409},
 	"POST /admin/cancel-removal":           {needs: alters, status: 409, body: `{"node_id": 2}`},

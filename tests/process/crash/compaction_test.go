@@ -29,7 +29,7 @@ const (
 var compacting = []string{
 	"CHRONIK_STORAGE_WAL_FILE_BYTES=1MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=2MiB", "CHRONIK_STORAGE_RESERVE_BYTES=0",
 	"CHRONIK_LOG_COMPACTION_CHECK_INTERVAL=10ms", "CHRONIK_LOG_COMPACTION_RATE=48MiB",
-	"CHRONIK_LOG_COMPACTION_MEMORY=1MiB", "CHRONIK_LOG_LEVEL=info",
+	"CHRONIK_LOG_COMPACTION_MEMORY=1MiB", "CHRONIK_LOG_LEVEL=debug",
 }
 
 // changelog is what is known of a compacted topic: for each key the last update that was sent, and the offset

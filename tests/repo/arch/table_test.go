@@ -14,7 +14,7 @@ var layers = []string{
 	"actors/request",
 	"actors/coordinator", "actors/registry",
 	"actors/login", "actors/quota", "actors/audit",
-	"actors/partition", "actors/metadata", "actors/config",
+	"actors/partition", "actors/metadata", "actors/config", "actors/events",
 	"raftactor", "storage",
 	"actors/kit", "actors/memnet",
 	"internal", "schema", "protocol", "internal/progress",

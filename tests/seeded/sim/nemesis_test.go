@@ -216,8 +216,9 @@ func (n *nemesis) crashInWrite() bool {
 }
 
 // stop performs a controlled shutdown of a node.
-func (n *nemesis) stop() bool {
-	one := n.one()
+func (n *nemesis) stop() bool { return n.stopNode(n.one()) }
+
+func (n *nemesis) stopNode(one *node) bool {
 	l := one.process
 	if l == nil || !l.serving {
 		return false

@@ -107,7 +107,7 @@ func (o *options) again() string {
 		test = "TestPolicySeeds"
 	}
 	if o.hangs {
-		test = "TestHealthSeeds"
+		test = cmp.Or(o.reconciling, "TestHealthSeeds")
 	}
 	if o.shards > 0 && !o.sized {
 		test = "TestDiskSeeds"

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
 	"github.com/chronik-go/chronik/storage/pace"
@@ -30,11 +31,10 @@ func (r *Reporter) backlogAlarms() (sorting, compaction []admin.Alarm) {
 }
 
 func (r *Reporter) backlogAlarm(work, shard, cause, advice string) admin.Alarm {
-	return admin.Alarm{
-		Key: fmt.Sprintf("%s-backlog/%d/%s", work, r.Node, shard), Nodes: []int32{r.Node},
-		Cost: admin.Attention, AllowsRestart: true,
-		Advice: advice + "; see docs/operate/troubleshooting.md#a-backlog-keeps-growing",
-	}.For(fmt.Sprintf("node %d has a growing backlog of %s in %s: %s", r.Node, work, shard, cause))[0]
+	alarm := admin.AlarmOf(events.Backlog, r.Node)
+	alarm.Advice = advice + "; see docs/operate/troubleshooting.md#a-backlog-keeps-growing"
+	return alarm.Saying(fmt.Sprintf("%s%s-backlog/%d/%s", admin.ReportedKey, work, r.Node, shard),
+		fmt.Sprintf("node %d has a growing backlog of %s in %s: %s", r.Node, work, shard, cause))
 }
 
 func explainSorting(s pace.Status) (cause, advice string) {

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/capacity"
@@ -62,12 +63,8 @@ func (r *Reporter) capacityAlarms() (alarms []admin.Alarm) {
 		return nil
 	}
 	for _, near := range r.Account.NearLimits() {
-		alarm := admin.Alarm{
-			Key: fmt.Sprintf("capacity/%d/%s", r.Node, near.Setting), Nodes: []int32{r.Node},
-			Cost: admin.Attention, AllowsRestart: true,
-			Advice: "remove what is not needed, or raise the limit; " +
-				"see docs/operate/troubleshooting.md#a-node-is-at-its-capacity",
-		}
+		alarm := admin.AlarmOf(events.Capacity, r.Node)
+		alarm.Key = fmt.Sprintf("capacity/%d/%s", r.Node, near.Setting)
 		if near.Refuses {
 			alarm.Cost, alarm.Consequences = admin.Outage, []string{"it may refuse new ones"}
 		}

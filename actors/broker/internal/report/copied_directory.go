@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
@@ -118,8 +119,6 @@ func (r *Reporter) copyAlarms() []admin.Alarm {
 	if len(absent) == 0 {
 		return nil
 	}
-	return admin.Alarm{
-		Key: "copied", Cost: admin.Degraded, AllowsRestart: true, Nodes: []int32{r.Node},
-		Advice: "start them before clients write more: if the files are a backup, they refuse them",
-	}.For(fmt.Sprintf("the cluster runs on copied files, and the nodes %v may have newer ones", absent))
+	return []admin.Alarm{admin.AlarmOf(events.CopiedFiles, r.Node).Saying(admin.ReportedKey+"copied",
+		fmt.Sprintf("the cluster runs on copied files, and the nodes %v may have newer ones", absent))}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/protocol"
@@ -56,7 +57,7 @@ func describeDamage(
 			ranges[n].next = max(ranges[n].next, d.Next)
 			continue
 		}
-		alarm := admin.Alarm{Nodes: []int32{node}}
+		alarm := admin.AlarmOf(events.Damage, node)
 		alarm.Cost, alarm.Advice = classify(d)
 		ranges = append(ranges, damagedRange{d, d.Next, alarm})
 	}

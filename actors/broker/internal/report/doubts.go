@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -22,9 +23,9 @@ func (r *Reporter) doubtAlarms() (alarms []admin.Alarm) {
 		doubts = append(doubts, s.Shared.Doubts()...)
 	}
 	for _, d := range doubts[:min(len(doubts), maxDamageAlarms)] {
-		alarm, format := admin.Alarm{Cost: admin.Degraded, Nodes: []int32{r.Node}, Advice: differenceAdvice},
+		alarm, format := admin.AlarmOf(events.ReplicasDiffer, r.Node),
 			"node %d and another replica have different records among the offsets %d to %d of %s-%d"
-		if d.IsGivenUp {
+		if alarm.Advice = differenceAdvice; d.IsGivenUp {
 			alarm.Advice = adviceOnGivenUp(r.Current.Image(), d)
 			format = "node %d has given up the offsets %d to %d of %s-%d, and asks the other replicas for them"
 		}

@@ -51,6 +51,7 @@ type exchange struct {
 	sentTo    []uint64 // the instances of the peers that were linked then
 	unchanged int      // rounds since then
 	unsettled int      // rounds; see settleRounds
+	found     int      // the Count of the last findings
 }
 
 // Start begins to share the findings of this node, and to store its reports of loss through the metadata
@@ -84,6 +85,8 @@ func (r *Reporter) scheduleRound(metadata kit.Address) {
 		r.transactions.observe(r.Table, r.Now())
 		r.observeCapacity()
 		r.share(1)
+		r.watchMetadata()
+		r.watchProblems()
 		r.losses.store(r.Current.Image(), metadata)
 		e.mu.Lock()
 		defer e.mu.Unlock()
@@ -96,6 +99,7 @@ func (r *Reporter) scheduleRound(metadata kit.Address) {
 // ShareSoon tells the peers of changed findings before the next round. Calls share one pending notice, since
 // requests without a login cause them.
 func (r *Reporter) ShareSoon() {
+	r.ExpectProblems()
 	e := &r.exchange
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -116,6 +120,10 @@ func (r *Reporter) share(rounds int) {
 	linked := r.linked()
 	instances := e.age(linked, rounds)
 	findings := e.settle(r.ownFindings(), rounds)
+	if count := findings.Count(); count != e.found {
+		e.found = count
+		r.ExpectProblems()
+	}
 	stop := e.turn.advance(rounds)
 	stop.NotServing = r.state.Load().NotReady != nil
 	own := notice{findings, r.Peers.Self().Hello().Instance, stop, r.Account.MaxReplicas(), r.isCopy()}
@@ -178,14 +186,18 @@ func (e *exchange) age(linked []link.Contact, rounds int) (instances []uint64) {
 // Service returns the receiver for link.ServiceFindings.
 func (r *Reporter) Service() kit.Address {
 	return kit.AddressFor("findings", func(message any) {
-		if r.exchange.receive(message) {
+		waits, hasNews := r.exchange.receive(message)
+		if hasNews {
+			r.ExpectProblems()
+		}
+		if waits {
 			r.ShareSoon()
 		}
 	})
 }
 
-// receive keeps a notice, and reports whether its sender waits for an answer.
-func (e *exchange) receive(message any) bool {
+// receive keeps a notice, and reports whether its sender waits for an answer, and has other problems now.
+func (e *exchange) receive(message any) (waits, hasNews bool) {
 	if relayed, is := message.(link.Relayed); is {
 		message = relayed.Noticed // If it is outdated, the next notice corrects it.
 	}
@@ -196,10 +208,11 @@ func (e *exchange) receive(message any) bool {
 		if decoded.Node = m.From; decoded.Instance != e.received[m.From].Instance {
 			e.turn.noteRestart(m.From)
 		}
+		hasNews = decoded.Count() != e.received[m.From].Count()
 		e.received[m.From], e.silence[m.From] = decoded, 0
-		return e.turn.hear(m.From, decoded.Stop)
+		return e.turn.hear(m.From, decoded.Stop), hasNews
 	}
-	return false
+	return false, false
 }
 
 func (e *exchange) findingsOf(peer link.Contact) admin.Findings {

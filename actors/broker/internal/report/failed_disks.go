@@ -7,22 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/shard"
 )
-
-// OfflineDisks returns why each further disk that has failed or hangs is offline, by its path.
-func (r *Reporter) OfflineDisks() map[string]string {
-	offline := map[string]string{}
-	for _, s := range r.unwellDisks() {
-		if err := s.Offline(); err != nil && !errors.Is(err, shard.ErrReplaced) && !s.FailedAlone {
-			offline[s.Disk] = reasonOf(err)
-		}
-	}
-	return offline
-}
 
 // unwellDisks returns a shard of each further disk that is offline or slow.
 func (r *Reporter) unwellDisks() (disks []*shard.Shard) {
@@ -48,13 +38,12 @@ func reasonOf(err error) string {
 // diskAlarms lists the further disks that are offline or slow.
 func (r *Reporter) diskAlarms() (alarms []admin.Alarm) {
 	for _, s := range r.unwellDisks() {
-		alarm := admin.Alarm{
-			Key: fmt.Sprintf("%s%d%s", admin.OfflineDiskKey, r.Node, s.Disk), Cost: admin.Degraded,
-			Nodes: []int32{r.Node}, AllowsRestart: true,
-		}
+		alarm := admin.AlarmOf(events.DiskOffline, r.Node)
+		alarm.Key = fmt.Sprintf("%s%d%s", admin.OfflineDiskKey, r.Node, s.Disk)
 		replicas, alone := r.replicasOn(s.Condition)
 		switch err := s.Offline(); {
 		case err == nil:
+			alarm.Kind = events.DiskSlow
 			alarm.Key = fmt.Sprintf("%sdisk-slow/%d%s", admin.ReportedKey, r.Node, s.Disk)
 			alarm.Text = fmt.Sprintf("the disk %s of node %d is much slower than the others", s.Disk, r.Node)
 			alarm.Advice = "see what else uses that disk, and whether it is failing; its leaders move away"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -50,9 +51,8 @@ func (r *Reporter) keptFolderAlarms() []admin.Alarm {
 	if folders == nil || *folders == "" {
 		return nil
 	}
-	return admin.Alarm{
-		Cost: admin.Attention, AllowsRestart: true, Nodes: []int32{r.Node},
-		Advice: "delete them when you need nothing from them, or move them away; " + erasureAdvice,
-	}.For(fmt.Sprintf("node %d has set-aside files that are older than storage.erase_after, and may hold "+
+	alarm := admin.AlarmOf(events.Erasure, r.Node)
+	alarm.Advice = "delete them when you need nothing from them, or move them away; " + alarm.Advice
+	return alarm.For(fmt.Sprintf("node %d has set-aside files that are older than storage.erase_after, and may hold "+
 		"deleted records: %s", r.Node, *folders))
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 )
@@ -15,10 +16,8 @@ func (r *Reporter) moveAlarms() []admin.Alarm {
 	if r.Moves == nil {
 		return nil
 	}
-	alarm := admin.Alarm{
-		Key: fmt.Sprintf("move_stalled/%d", r.Node), Cost: admin.Attention, AllowsRestart: true,
-		Nodes: []int32{r.Node}, Advice: "remove the cause, or cancel the move or the drain",
-	}
+	alarm := admin.AlarmOf(events.MoveStalled, r.Node)
+	alarm.Key = fmt.Sprintf("move_stalled/%d", r.Node)
 	stalled := 0
 	for _, move := range r.Moves.Moves() {
 		if move.Err == nil {

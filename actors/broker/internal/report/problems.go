@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -23,33 +24,27 @@ const (
 		"user. To get in, " + LockedOutAdvice
 )
 
-const erasureAdvice = "see docs/reference/erasure.md#what-delays-erasure"
-
 // LockedOut reports whether the listeners of this node need passwords while the cluster has none.
 func (r *Reporter) LockedOut() bool { return r.needsPasswords && r.Current.Image().Users().Len() == 0 }
 
-// bucketAlarm is shared by nodeAlarms and clusterAlarms, which may have the same text.
-var bucketAlarm = admin.Alarm{Cost: admin.Attention, Advice: "check the bucket and the settings of [remote]"}
-
 // nodeAlarms lists the problems that only this node can see. It is called every second for the other nodes.
 func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
-	here := []int32{r.Node}
-	add := func(cost admin.Cost, advice string, texts []string) {
-		alarms = append(alarms, admin.Alarm{Cost: cost, Advice: advice, Nodes: here}.For(texts...)...)
+	add := func(kind events.Kind, texts ...string) {
+		alarms = append(alarms, admin.AlarmOf(kind, r.Node).For(texts...)...)
 	}
 	invalid, refused := r.certificateProblems()
-	add(admin.Outage, "replace the certificate's files", invalid)
-	add(admin.Attention, "correct the files before the node restarts", refused)
+	add(events.Certificate, invalid...)
+	add(events.Renewal, refused...)
 	alarms = slices.Concat(alarms, r.diskAlarms(), r.damageAlarms(), r.doubtAlarms(), r.otherClusterAlarms())
 	alarms = append(alarms, r.copyAlarms()...)
 	if r.IssuerProblems != nil {
-		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
+		add(events.TokenIssuer, r.IssuerProblems()...)
 	}
 	alarms = append(alarms, r.recopyAlarms()...)
 	alarms = append(alarms, r.moveAlarms()...)
 	alarms = append(alarms, r.scrubAlarms(r.Shards.ScrubStatus())...)
 	if problem := r.UploadProblem.Load(); problem != nil {
-		alarms = append(alarms, bucketAlarm.For(
+		alarms = append(alarms, admin.AlarmOf(events.Bucket).For(
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)
 	}
 	alarms = append(alarms, slices.Concat(r.backlogAlarms())...)
@@ -57,49 +52,48 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	alarms = append(alarms, r.keptFolderAlarms()...)
 	alarms = append(alarms, r.transactions.alarms(r.Node)...)
 	for _, problem := range r.Mirrors.Problems() {
-		alarm := admin.Alarm{Key: problem.Key, Cost: admin.Degraded, Advice: problem.Advice, AllowsRestart: true}
-		if problem.Chosen {
+		alarm := admin.AlarmOf(events.Mirror)
+		if alarm.Key, alarm.Advice = problem.Key, problem.Advice; problem.Chosen {
 			alarm.Cost = admin.Attention
 		}
 		alarms = append(alarms, alarm.For(problem.Text)...)
 	}
 	for _, s := range r.Shards.Working() {
 		if problem := s.Shared.ErasureProblem(); problem != "" {
-			late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: erasureAdvice}
-			alarms = append(alarms, late.For(fmt.Sprintf("node %d %s", r.Node, problem))...)
+			add(events.Erasure, fmt.Sprintf("node %d %s", r.Node, problem))
 		}
 	}
 	if r.Registry != nil { // Its nodes read one topic, so their problems have one cause and one key.
-		registry := admin.Alarm{Key: "registry", Cost: admin.Outage, AllowsRestart: true, Nodes: here}
+		registry := admin.AlarmOf(events.Registry, r.Node)
+		registry.Key = "registry"
 		alarms = append(alarms, registry.For(r.Registry(r.Node).Problem)...)
 	}
-	return append(alarms, admin.Alarm{
-		Cost: admin.Loss, AllowsRestart: true, Nodes: here,
-		Advice: "this can be acknowledged once the metadata has a leader and all nodes run this version",
-	}.For(r.losses.unstored()...)...)
+	unstored := admin.AlarmOf(events.DataLoss, r.Node)
+	unstored.Advice = "this can be acknowledged once the metadata has a leader and all nodes run this version"
+	return append(alarms, unstored.For(r.losses.unstored()...)...)
 }
 
 // clusterAlarms lists the problems that every node finds by itself. Texts without advice include the remedy.
 func (r *Reporter) clusterAlarms(i *image.Image, drift []string) []admin.Alarm {
-	// The next restart of a rolling change must not wait for that change to end.
-	differing := admin.Alarm{Cost: admin.Attention, AllowsRestart: true}
+	differing := admin.AlarmOf(events.SettingsDiffer)
 	alarms := slices.Concat(
 		differing.For(listenerProblems(i.Brokers(), r.Policy.State().HasProblem)...), differing.For(drift...),
-		admin.Alarm{Cost: admin.Attention}.For(aclProblems(i.ACLs())...),
+		admin.AlarmOf(events.UnusableACL).For(aclProblems(i.ACLs())...),
 	)
 	health := r.backupHealth(i)
 	if health == nil {
 		return alarms
 	}
-	restoring := admin.Alarm{
-		Cost: admin.Outage, Advice: "if that does not run any more, repeat chronik-server restore",
-	}
+	restoring := admin.AlarmOf(events.Restoring)
 	for _, topic := range jobs.Pending(i) {
 		alarms = append(alarms,
 			restoring.For("topic "+topic+" is closed to clients until its restore is complete")...)
 	}
 	for _, problem := range health.Problems {
-		alarm := bucketAlarm
+		alarm := admin.AlarmOf(events.Bucket)
+		if backup.IsOutsideBucket(problem) {
+			alarm = admin.AlarmOf(events.IncompleteBackup)
+		}
 		lacksBucket := func(b *image.Broker) bool { return problem == backup.NoBucket(b.ID).Error() }
 		// Some nodes have no bucket while it is added or removed node by node.
 		alarm.AllowsRestart = slices.ContainsFunc(i.Brokers(), lacksBucket) && !topicsNeedBucket(i)

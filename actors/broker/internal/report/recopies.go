@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
@@ -26,11 +27,7 @@ func (r *Reporter) recopyAlarms() []admin.Alarm {
 	if more := len(running) - len(texts); more > 0 {
 		texts = append(texts, fmt.Sprintf("node %d is copying %d more again", r.Node, more))
 	}
-	return append(r.stallAlarms(), admin.Alarm{
-		Cost: admin.Degraded, Nodes: []int32{r.Node},
-		Advice: "wait, and check its disk; if no replica has the records, stop the node and run " +
-			"chronik-server storage salvage",
-	}.For(texts...)...)
+	return append(r.stallAlarms(), admin.AlarmOf(events.Recopy, r.Node).For(texts...)...)
 }
 
 // stallAlarms lists the first replicas of this node that have no leader because entries are lost.
@@ -40,7 +37,5 @@ func (r *Reporter) stallAlarms() []admin.Alarm {
 	for _, text := range stalled[:min(len(stalled), maxNamedRecopies)] {
 		texts = append(texts, fmt.Sprintf("node %d %s", r.Node, text))
 	}
-	return admin.Alarm{
-		Cost: admin.Outage, Nodes: []int32{r.Node}, Advice: "keep all data directories, and check the disks",
-	}.For(texts...)
+	return admin.AlarmOf(events.EntriesLost, r.Node).For(texts...)
 }

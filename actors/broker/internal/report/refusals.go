@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -43,12 +44,7 @@ func (r *Reporter) noteOtherCluster(own, other string) {
 }
 
 func (r *Reporter) otherClusterAlarms() []admin.Alarm {
-	return admin.Alarm{
-		Cost: admin.Loss, AllowsRestart: true, Nodes: []int32{r.Node},
-		Advice: "if the node has lost its disk, save what clients have written to it since, and then mount that " +
-			"disk, or empty the directory and set join; otherwise stop the callers, which its log names, or remove " +
-			"the node from their cluster",
-	}.For(r.otherClusters.list(r.Now())...)
+	return admin.AlarmOf(events.OtherCluster, r.Node).For(r.otherClusters.list(r.Now())...)
 }
 
 // aloneWarning is no problem, because a node whose cluster is about to grow is in the same state.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/metadata"
@@ -59,6 +60,7 @@ type Reporter struct {
 	Compaction cleaner.Backlogs
 	Moves      *mover.Table // nil until the shards are open
 
+	Events        *events.Recorder
 	Node          int32
 	Begun         time.Time
 	UploadProblem atomic.Pointer[error]         // the last upload error; nil while uploads succeed
@@ -69,6 +71,8 @@ type Reporter struct {
 	state           atomic.Pointer[State]
 	adminURL        atomic.Value
 	exchange        exchange
+	problems        problemWatch
+	metadata        metadataWatch
 	losses          pendingLosses
 	warnings        sightings
 	otherClusters   sightings // see noteOtherCluster

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/storage/scrubber"
 )
@@ -44,16 +45,12 @@ func (r *Reporter) Scrub() admin.ScrubReport {
 
 func (r *Reporter) scrubAlarms(status scrubber.Status) (alarms []admin.Alarm) {
 	for _, text := range status.Damaged {
-		alarms = append(alarms, admin.Alarm{
-			Cost: admin.Degraded, Nodes: []int32{r.Node},
-			Advice: "the next start may need that file; check the disk, and see docs/reference/integrity.md#scrubbing",
-		}.For(fmt.Sprintf("node %d cannot repair a damaged file: %s", r.Node, text))...)
+		alarms = append(alarms, admin.AlarmOf(events.DamagedFile, r.Node).For(
+			fmt.Sprintf("node %d cannot repair a damaged file: %s", r.Node, text))...)
 	}
 	for _, text := range status.Unread {
-		alarms = append(alarms, admin.Alarm{
-			Cost: admin.Attention, Nodes: []int32{r.Node}, AllowsRestart: true,
-			Advice: "the node keeps trying, and its log has the cause",
-		}.For(fmt.Sprintf("node %d cannot scrub all of its data: %s", r.Node, text))...)
+		alarms = append(alarms, admin.AlarmOf(events.Unscrubbed, r.Node).For(
+			fmt.Sprintf("node %d cannot scrub all of its data: %s", r.Node, text))...)
 	}
 	return alarms
 }

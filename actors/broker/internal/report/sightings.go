@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/events"
 )
 
 const (
@@ -55,6 +57,8 @@ func (r *Reporter) warnOfDroppedWrites() {
 			r.warnings.add(fmt.Sprintf("node %d has dropped an incomplete last write of %d bytes in %s at its start; "+
 				"a crash interrupts only writes that are not acknowledged, but damage to the disk looks the same",
 				r.Node, s.Dropped, s.Path()), sighting{until: r.Now().Add(warningTime)})
+			r.Events.Record(events.OfNode(events.WriteDropped, r.Node, "has dropped an incomplete last write in %s",
+				s.Path()).Because("a crash has interrupted it before its acknowledgement, or the disk has damaged it"))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -86,9 +87,7 @@ func (o *openTransactions) alarms(node int32) []admin.Alarm {
 	if len(o.overdue) > 1 {
 		where = fmt.Sprintf("%d partitions, such as %s,", len(o.overdue), where)
 	}
-	return admin.Alarm{
-		Cost: admin.Degraded, AllowsRestart: true, Nodes: []int32{node},
-		Consequences: []string{"read_committed consumers cannot read past it"},
-		Advice:       "chronik-server transaction list names it; see docs/use/transactions.md",
-	}.For("a transaction has been open in " + where + " for longer than transactions.max_time")
+	alarm := admin.AlarmOf(events.OpenTransaction, node)
+	alarm.Consequences = []string{"read_committed consumers cannot read past it"}
+	return alarm.For("a transaction has been open in " + where + " for longer than transactions.max_time")
 }

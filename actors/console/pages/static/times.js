@@ -9,7 +9,7 @@ export function showTimes(within) {
     const at = new Date(element.dateTime);
     if (Number.isNaN(at.getTime())) continue;
     const local = new Date(at.getTime() - at.getTimezoneOffset() * 60_000);
-    element.textContent = local.toISOString().slice(0, 19).replace("T", " ");
+    element.textContent = local.toISOString().slice(0, element.classList.contains("exact") ? 23 : 19).replace("T", " ");
     element.title = exact.format(at);
   }
 }

@@ -149,6 +149,10 @@ func (a *Actor) onTick(c *kit.Context) {
 // proceed sends the messages that the core has produced.
 func (a *Actor) proceed(c *kit.Context) {
 	a.core.noteRebalances(c.Now())
+	for _, event := range a.core.events {
+		c.Publish(event)
+	}
+	a.core.events = nil
 	answers, writes := a.core.take()
 	for _, one := range answers {
 		a.answer(one)

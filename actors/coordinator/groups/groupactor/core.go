@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/offsets"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/share"
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/internal/capacity"
@@ -67,6 +68,8 @@ type write struct {
 // Invariant: the writes in open have been sent to the log and are not known to be committed; they are
 // committed in the order in which they were sent.
 type core struct {
+	events []events.Event // until the actor publishes them
+
 	id         string
 	settings   *Settings
 	classic    *classic.Group // nil if the group is epoch-based

@@ -67,6 +67,7 @@ func (c *core) noteRebalances(now time.Time) {
 			h.rebalances = slices.Delete(h.rebalances, 0, 1)
 		}
 		h.rebalances, h.nonMembers = append(h.rebalances, rebalance{cause, now}), nil
+		c.noteRebalanceEvent(cause)
 	}
 }
 

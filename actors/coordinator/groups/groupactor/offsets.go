@@ -269,6 +269,7 @@ func (c *core) expire(now time.Time) {
 		return over && o.LeaderEpoch != records.MirroredEpoch && !c.pending.Has(at) &&
 			offsets.Expired(o, until, now, c.settings.Retention())
 	})
+	c.noteExpiry(min(len(expired), c.maxTombstones()))
 	last := len(expired) == c.offsets.Len() && c.pending.Len() == 0 && len(expired) <= c.maxTombstones()
 	if last && c.epochBased.group != nil && c.empty() {
 		c.deleteEpochGroup(0)

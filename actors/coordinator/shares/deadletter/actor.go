@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -335,6 +336,11 @@ func (a *Actor) abandon(c *kit.Context, token uint64, err error) {
 		Str("topic", one.Source.Topic).Int32("partition", one.Source.Partition).
 		Int64("first", int64(one.next)).Int64("last", int64(one.Last)).
 		Msg("cannot write to a dead-letter topic; archiving the records without DLQ records")
+	c.Publish(events.Event{
+		Kind: events.RecordsSkipped, Text: "a share group has given up records", Count: int64(one.Last-one.next) + 1,
+		Cause:  "its dead-letter topic cannot be written",
+		Groups: []string{one.Group}, Topics: []string{one.Source.Topic},
+	})
 	a.finish(c, token)
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -151,6 +152,11 @@ func (a *Actor) reportDropped(c *kit.Context) {
 			Int32("partition", a.replica.Partition).Int64("first_offset", int64(dropped.First)).
 			Int64("records", dropped.Records).
 			Msg("records have reached the delivery limit of a share group without a dead-letter topic")
+		c.Publish(events.Event{
+			Kind: events.RecordsSkipped, Text: "a share group has given up records", Count: dropped.Records,
+			Cause:  "they have reached its delivery limit, and it has no dead-letter topic",
+			Groups: []string{a.options.Group}, Topics: []string{a.replica.Topic},
+		})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -68,6 +69,8 @@ type marker struct {
 // PrepareCommit or PrepareAbort record is committed, the core emits one marker for each partition of the
 // transaction, and markerWritten is called once for each.
 type core struct {
+	timeouts []events.Event // until the actor publishes them
+
 	settings     *Settings
 	transactions map[string]*transaction.Transaction
 	ledger       *capacity.Ledger // counts the keys of transactions

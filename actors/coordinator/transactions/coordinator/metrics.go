@@ -88,6 +88,7 @@ func (c *core) count(w writing, before bool, code protocol.Code) {
 	case !state.Prepared():
 	case w.timedOut:
 		c.counts.timedOut++
+		c.timeouts = append(c.timeouts, timeoutEvent(w.id, t.Record()))
 		c.counts.aborted++
 	case state == transaction.PrepareCommit:
 		c.counts.committed++

@@ -1,0 +1,30 @@
+package coordinator
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
+	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// timeoutEvent describes the abort of a transaction that has timed out.
+func timeoutEvent(id string, record *transaction.Record) events.Event {
+	e := events.Event{
+		Kind: events.TransactionTimeout, Text: "a transaction was aborted", Count: 1, Transactions: []string{id},
+		Cause: fmt.Sprintf("its producer did not end it within its timeout of %v",
+			time.Duration(record.TimeoutMillis)*time.Millisecond),
+	}
+	for _, partition := range record.Partitions {
+		e.Topics = append(e.Topics, partition.Topic)
+	}
+	return e
+}
+
+func (a *Actor) publishTimeouts(c *kit.Context) {
+	for _, event := range a.core.timeouts {
+		c.Publish(event)
+	}
+	a.core.timeouts = nil
+}

@@ -1,0 +1,109 @@
+package events
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// A gradual event is complete when nothing has been added to it for quietTime, or after maxGathering.
+	quietTime, maxGathering = 3 * time.Second, 15 * time.Second
+	// Beyond perMinute events of a kind, or maxPending of all kinds, the further ones of a kind become one.
+	perMinute, maxPending = 60, 4096
+)
+
+// Recorder collects the events of a node until they are taken. Any goroutine may use it, and a nil Recorder
+// drops all events. It outlives the actor that takes them.
+type Recorder struct {
+	Node int32
+	Now  func() time.Time
+	Wake func() // is called when there is a further event to take; it must not block
+
+	mu         sync.Mutex
+	pending    []*pending // the oldest first
+	byIdentity map[string]*pending
+	minute     int64
+	counts     map[Kind]int // of the events in that minute
+}
+
+type pending struct {
+	Event
+	identity string
+	due      time.Time
+}
+
+// Record adds an event, or merges it into a pending one. A zero Time stands for the present.
+func (r *Recorder) Record(e Event) {
+	if r == nil {
+		return
+	}
+	now := r.Now()
+	if e.Time.IsZero() {
+		e.Time = now
+	}
+	if r.add(&e, now) {
+		r.Wake()
+	}
+}
+
+func (r *Recorder) add(e *Event, now time.Time) (isNew bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if minute := now.Unix() / 60; minute != r.minute || r.counts == nil {
+		r.minute, r.counts = minute, map[Kind]int{}
+	}
+	definition, identity := e.Kind.Define(), e.identity()
+	isGradual := definition.Traits&Gradual != 0
+	if r.byIdentity[identity] == nil && (r.counts[e.Kind] >= perMinute || len(r.pending) >= maxPending) {
+		e.Text, e.Cause, e.Key = "many more of this kind: "+definition.Means, "", ""
+		identity, isGradual = string(e.Kind)+string(e.Phase), true
+	}
+	known := r.byIdentity[identity]
+	if isNew = known == nil; isNew {
+		known = &pending{Event: e.bounded(), identity: identity, due: now}
+		known.SeenBy = []int32{r.Node}
+		if r.pending = append(r.pending, known); r.byIdentity == nil {
+			r.byIdentity = map[string]*pending{}
+		}
+		r.byIdentity[identity] = known
+		r.counts[e.Kind]++
+	} else {
+		known.Count += e.Count
+		known.addSubjects(e)
+	}
+	if isGradual {
+		known.due = now.Add(min(quietTime, maxGathering-now.Sub(known.Time).Abs()))
+	}
+	return isNew
+}
+
+// Take removes and returns the events that are complete, or with all every one. next is the time until the
+// next one is complete, or 0 if none is left.
+func (r *Recorder) Take(all bool) (taken []Event, next time.Duration) {
+	now := r.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.pending = slices.DeleteFunc(r.pending, func(p *pending) bool {
+		if wait := p.due.Sub(now); !all && wait > 0 && wait <= quietTime { // Otherwise the clock was set back.
+			if next == 0 || wait < next {
+				next = wait
+			}
+			return false
+		}
+		taken = append(taken, p.Event)
+		delete(r.byIdentity, p.identity)
+		return true
+	})
+	return taken, next
+}
+
+// Pending returns the events that have not been taken yet.
+func (r *Recorder) Pending() (list []Event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.pending {
+		list = append(list, p.bounded())
+	}
+	return list
+}

@@ -1,0 +1,198 @@
+package eventlog
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+const (
+	// copies is how many other nodes get the events that only this one sees.
+	copies       = 2
+	maxUnwritten = 1000
+	// TimeFormat is RFC 3339 with milliseconds.
+	TimeFormat = "2006-01-02T15:04:05.000Z07:00"
+)
+
+// Options are the parts that the actor works with.
+type Options struct {
+	Node       int32
+	Recorder   *events.Recorder
+	Process    *Process
+	FS         vfs.FS
+	Dir        string
+	LacksSpace func() bool
+	Peers      *link.Peers // nil on a standalone node
+	Log        zerolog.Logger
+}
+
+// Process is what all instances of the actor share, from the start of a node to its end.
+type Process struct {
+	Began      time.Time
+	IsEmpty    bool        // the data directory belonged to no cluster then
+	IsStopping atomic.Bool // in order
+	isRecorded atomic.Bool // the start
+}
+
+// Actor is the event log of a node. See the package comment for its card.
+type Actor struct {
+	options   Options
+	store     store
+	timer     kit.Reminder
+	unwritten []events.Event
+	dropped   int // from unwritten
+}
+
+// Spec returns how to spawn the actor.
+func Spec(options Options) kit.Spec {
+	return kit.Spec{
+		New:  func() kit.Actor { return &Actor{options: options, store: store{fs: options.FS, dir: options.Dir}} },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{After: 15 * time.Second, Then: kit.Fence, Disk: true},
+	}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started:
+		a.onStarted(c)
+	case Wake:
+		a.flush(c, false)
+	case link.Noticed:
+		a.onNoticed(c, m)
+	case read:
+		m.replyTo.Tell(found{report: a.read(m.query)})
+	case link.Incoming:
+		readMethod.Serve(m, func(query events.Query) (events.Report, error) { return a.read(query), nil })
+	case kit.Stopping:
+		a.onStopping(c)
+	}
+}
+
+func (a *Actor) onStarted(c *kit.Context) {
+	if process := a.options.Process; !process.isRecorded.Swap(true) {
+		started := events.OfNode(events.NodeStarted, a.options.Node, "has started")
+		switch stop := a.store.takeLastStop(); {
+		case process.IsEmpty:
+			started.Text += " with an empty data directory"
+		case stop == orderlyStop:
+			started.Text += " after an orderly stop"
+		case stop == unknownStop:
+			started.Cause = "it is not known how it had stopped"
+		case stop == abruptStop:
+			started = events.OfNode(events.NodeCrashed, a.options.Node, "has started after a crash").
+				Because("it was killed, had lost power, or had failed")
+		}
+		started.Time = process.Began
+		a.options.Recorder.Record(started)
+	}
+	a.flush(c, false)
+}
+
+func (a *Actor) onStopping(c *kit.Context) {
+	if c.Failed() != nil {
+		return
+	}
+	if a.flush(c, true); !a.options.Process.IsStopping.Load() {
+		return
+	}
+	if err := a.store.noteOrderlyStop(); err != nil {
+		c.Log().Info().Err(err).Msg("cannot note the orderly stop; the next start reports a crash")
+	}
+}
+
+// flush logs, copies and stores the events that are complete, or all. The disk comes last, since it may hang.
+func (a *Actor) flush(c *kit.Context, all bool) {
+	taken, next := a.options.Recorder.Take(all)
+	if a.timer.Stop(); next > 0 {
+		a.timer.Set(c, next, Wake{})
+	}
+	for at := range taken {
+		writeLine(c.Log(), &taken[at])
+	}
+	a.sendCopies(slices.DeleteFunc(slices.Clone(taken), func(e events.Event) bool {
+		return e.Kind.Define().IsSeenByAll()
+	}))
+	a.save(c, taken)
+}
+
+// writeLine uses the level info for faults too, since the part that has met one logs its own warning.
+func writeLine(log *zerolog.Logger, e *events.Event) {
+	line := log.Info().Str("event", string(e.Kind)).Str("happened", e.Time.Format(TimeFormat))
+	if len(e.Nodes) > 0 {
+		line.Ints32("nodes", e.Nodes)
+	}
+	for at, names := range [...][]string{e.Topics, e.Groups, e.Transactions} {
+		if len(names) > 0 {
+			line.Strs([...]string{"topics", "groups", "transactional_ids"}[at], names)
+		}
+	}
+	if e.Count > 0 {
+		line.Int64("count", e.Count)
+	}
+	if e.Cause != "" {
+		line.Str("cause", e.Cause)
+	}
+	line.Msg(e.Headline())
+}
+
+// sendCopies sends events to the linked nodes that follow this one, in the circle of their ids.
+func (a *Actor) sendCopies(list []events.Event) {
+	peers := a.options.Peers
+	if peers == nil || len(list) == 0 {
+		return
+	}
+	linked := slices.DeleteFunc(peers.Nodes(), func(node int32) bool { return !peers.Alive(node) })
+	next, _ := slices.BinarySearch(linked, a.options.Node)
+	body, _ := json.Marshal(list) // An event has only plain values.
+	for step := range min(copies, len(linked)) {
+		peers.Link(linked[(next+step)%len(linked)]).Tell(link.Notice{Service: link.ServiceEvents, Body: body})
+	}
+}
+
+func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
+	var list []events.Event
+	if err := json.Unmarshal(m.Body, &list); err != nil {
+		c.Log().Warn().Err(err).Int32("peer", m.From).Msg("cannot decode the events of another node")
+		return
+	}
+	a.save(c, list)
+}
+
+// save leaves the reserve of a full disk to the WAL. What it cannot write is tried again with the next event.
+func (a *Actor) save(c *kit.Context, list []events.Event) {
+	if a.unwritten = append(a.unwritten, list...); len(list) > 0 && !a.options.LacksSpace() {
+		var err error
+		if a.unwritten, err = a.store.append(c.Now(), a.unwritten); err != nil {
+			c.Log().Debug().Err(err).Msg("cannot write events; they stay in memory")
+		}
+	}
+	if excess := len(a.unwritten) - maxUnwritten; excess > 0 {
+		a.unwritten, a.dropped = slices.Delete(a.unwritten, 0, excess), a.dropped+excess
+	}
+}
+
+// read returns the events that this node has. Its gaps continue "node N".
+func (a *Actor) read(query events.Query) events.Report {
+	report := a.store.read(&query)
+	for _, e := range slices.Concat(a.unwritten, a.options.Recorder.Pending()) {
+		if query.Matches(&e) {
+			report.Events = append(report.Events, e)
+		}
+	}
+	if a.dropped > 0 {
+		report.Gaps = append(report.Gaps, fmt.Sprintf("could not write %d events to its disk", a.dropped))
+	}
+	report.Keep(query.MaxEvents())
+	return report
+}

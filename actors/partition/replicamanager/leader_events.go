@@ -1,0 +1,86 @@
+package replicamanager
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/health"
+)
+
+// This file publishes the changes of leaders and of the ISR. Every node learns of each one. A node says
+// nothing of its own loss, since it may learn of that much later.
+
+// publishLeaderChange follows the election of a leader on another node than the one before.
+func (a *Actor) publishLeaderChange(topic *image.Topic, index, from, to int32) {
+	if from == a.options.NodeID {
+		return
+	}
+	e := events.OfNode(events.LeadersMoved, from, "has lost leaderships to other nodes")
+	e.Nodes, e.Topics, e.Count, e.Key = []int32{from, to}, []string{topic.Name}, 1, fmt.Sprint(from)
+	switch p, _ := topic.Partition(index); {
+	case a.troubleOf(from) != "":
+		e.Cause = a.troubleOf(from)
+	case a.image != nil && a.image.AvoidsLeading(from):
+		e.Cause = "it is in maintenance or is being removed"
+	case len(p.Replicas) > 0 && p.Preferred().Broker() == to:
+		e.Text, e.Key = fmt.Sprintf("node %d has taken over leaderships", to), fmt.Sprint("to ", to)
+		e.Cause = "it is their preferred leader"
+	default:
+		e.Cause = "it did not answer in time, or was asked to hand them over"
+	}
+	a.context.Publish(e)
+}
+
+// troubleOf says what is known to be wrong with a node, or returns "".
+func (a *Actor) troubleOf(node int32) string {
+	switch {
+	case a.options.Peers != nil && a.options.Peers.Leaving(node):
+		return "it stops in order"
+	case !a.alive(node):
+		return "it is unreachable"
+	case a.options.Health == nil:
+		return ""
+	}
+	for _, cause := range a.options.Health.View().Node(node).Causes {
+		if cause.Grade > health.Healthy { // Its text may name a topic.
+			return "it is unhealthy (" + string(cause.Kind) + ")"
+		}
+	}
+	return ""
+}
+
+// publishISRChange compares two reports of one leader, since a new leader starts as the only member of its ISR.
+func (a *Actor) publishISRChange(tracked *trackedPartition, before, next *partition.Leadership) {
+	topic := a.followed[tracked.topic]
+	if topic == nil || next.InSync == nil {
+		return
+	}
+	publish := func(e events.Event) {
+		e.Topics, e.Count, e.Key = []string{topic.Name}, 1, fmt.Sprint(e.Nodes[0])
+		a.context.Publish(e)
+	}
+	tracked.lagging = slices.DeleteFunc(tracked.lagging, func(node int32) bool {
+		if next.HasInSync(node) {
+			publish(events.OfNode(events.ISRExpanded, node, "has caught up, and is back in the ISR"))
+		}
+		return next.HasInSync(node)
+	})
+	if before.Node != next.Node || before.Epoch != next.Epoch {
+		return
+	}
+	p, _ := topic.Partition(tracked.index)
+	for _, node := range before.InSync {
+		if next.HasInSync(node) || node == a.options.NodeID || !slices.Contains(image.BrokersOf(p.Target()), node) {
+			continue
+		}
+		left := events.OfNode(events.ISRShrunk, node, "has left the ISR").Because(a.troubleOf(node))
+		if left.Cause == "" {
+			left.Cause = "it lags, or its leaders do not reach it"
+		}
+		tracked.lagging = append(tracked.lagging, node)
+		publish(left)
+	}
+}
