@@ -12,8 +12,8 @@
 //	          finds its groups running
 //	loses     requests that wait for leaders, a leadership transfer or a quorum-loss check: they are
 //	          answered, and their callers retry; the times since which nodes have been unreachable;
-//	          unfinished copies to other shards, which begin again; the disks of replicas that do not exist yet;
-//	          the write rates, which are measured anew
+//	          unfinished copies to other shards, which begin again; the write rates; the disks of
+//	          replicas that do not exist yet
 //	mailbox   one by one
 //	blocks    on disk at its start, while it looks for unused directories and saves the records of unknown
 //	          partitions, 4 MiB at a time; with several shards, while it records where replicas are or go
