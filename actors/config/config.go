@@ -88,11 +88,15 @@ type Peer struct {
 
 // PeerTLS is the table [peer_tls]. It enables mutual TLS between nodes. The zero value means plain TCP.
 type PeerTLS struct {
-	Cert string `toml:"cert" scope:"node" is:"path" help:"PEM file with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
-	Key  string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of peer_tls.cert"`
-	CA   string `toml:"ca" scope:"node" is:"path" help:"PEM file with the CAs that sign the certificates of all nodes"`
+	Cert string `toml:"cert" scope:"node" is:"path" help:"PEM file or key store with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
+	Key  string `toml:"key" scope:"node" is:"path" help:"PEM file or key store with the private key of peer_tls.cert"`
+	CA   string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign the certificates of all nodes"`
 
 	JoinHosts string `toml:"join_hosts" scope:"node" help:"hosts, or patterns such as *.kafka.example, separated by commas: a certificate from peer_tls.ca for such a host lets a new node join without a login"`
+
+	Password    string `toml:"password" scope:"node" is:"secret" help:"password of the key store in peer_tls.cert, or of an encrypted key"`
+	KeyPassword string `toml:"key_password" scope:"node" is:"secret" help:"password of the key in a JKS store, if it is not peer_tls.password"`
+	CAPassword  string `toml:"ca_password" scope:"node" is:"secret" help:"password of the trust store in peer_tls.ca"`
 }
 
 // Topics is the table [topics]: the defaults for topic creation.
@@ -292,9 +296,13 @@ type Admin struct {
 
 // AdminTLS is the table [admin.tls]. It enables HTTPS on the HTTP listener. The zero value means plain HTTP.
 type AdminTLS struct {
-	Cert    string `toml:"cert" scope:"node" is:"path" help:"PEM file with the certificate of the HTTP listener; empty: plain HTTP"`
+	Cert    string `toml:"cert" scope:"node" is:"path" help:"PEM file or key store with the certificate of the HTTP listener; empty: plain HTTP"`
 	Key     string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of admin.tls.cert, unless that file contains it"`
-	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file with the CAs that sign client certificates for the HTTP listener; the commands of chronik-server trust them too"`
+	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign client certificates for the HTTP listener; the commands of chronik-server trust them too"`
 	Clients string `toml:"clients" scope:"cluster" default:"none" help:"none, requested or required: whether clients of the HTTP listener need a certificate"`
 	Names   string `toml:"names" scope:"cluster" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules); if set, a certificate authenticates its client even without access.acls"`
+
+	Password    string `toml:"password" scope:"node" is:"secret" help:"password of the key store in admin.tls.cert, or of an encrypted key"`
+	KeyPassword string `toml:"key_password" scope:"node" is:"secret" help:"password of the key in a JKS store, if it is not admin.tls.password"`
+	CAPassword  string `toml:"ca_password" scope:"node" is:"secret" help:"password of the trust store in admin.tls.ca"`
 }

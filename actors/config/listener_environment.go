@@ -14,6 +14,7 @@ const listenerVariablePrefix = "CHRONIK_LISTENERS_"
 // listenerKeys are the keys of a listener that variables set as they are. Only advertise is missing.
 var listenerKeys = []string{
 	"name", "bind", "sasl", "users", "tls.cert", "tls.key", "tls.clients", "tls.ca", "tls.names",
+	"tls.password", "tls.key_password", "tls.ca_password",
 }
 
 // variable returns the name of the environment variable for a key of the listener.
@@ -60,9 +61,10 @@ func (c *Config) applyListenerVariables(values map[string]string, from origins, 
 
 func (l *Listener) set(key, text string) error {
 	field, _ := fieldOf(reflect.ValueOf(l).Elem(), key) // The key is among listenerKeys.
-	switch key {
-	case "users":
+	if isSecretKey(reflect.TypeFor[Listener](), key) {
 		return setSecret(field, trim(text))
+	}
+	switch key {
 	case "sasl":
 		l.SASL = strings.Split(clean(text), ",")
 		for i := range l.SASL {

@@ -30,14 +30,18 @@ type Listener struct {
 	Users     string      `toml:"users" is:"secret" help:"users who can log in without being stored in the cluster, like those of a JAAS file: a line of CSV whose fields are NAME:PASSWORD; a stored user of the same name takes precedence"`
 }
 
-// ListenerTLS enables TLS on a Kafka listener, with the certificate in the PEM file Cert. The zero value
-// means plain TCP.
+// ListenerTLS enables TLS on a Kafka listener, with the certificate in Cert: a PEM file, or a JKS or
+// PKCS #12 key store. The zero value means plain TCP.
 type ListenerTLS struct {
-	Cert    string `toml:"cert" help:"PEM file with the certificate of the listener and its intermediates; empty: plain TCP"`
+	Cert    string `toml:"cert" help:"PEM file or key store with the certificate of the listener and its intermediates; empty: plain TCP"`
 	Key     string `toml:"key" help:"PEM file with the private key of tls.cert, unless that file contains it"`
 	Clients string `toml:"clients" default:"none" help:"none, requested or required: whether clients need a certificate (ssl.client.auth)"`
-	CA      string `toml:"ca" help:"PEM file with the CAs that sign client certificates"`
+	CA      string `toml:"ca" help:"PEM file or trust store with the CAs that sign client certificates"`
 	Names   string `toml:"names" help:"rules that map a client certificate to a principal; empty: its full distinguished name (ssl.principal.mapping.rules)"`
+
+	Password    string `toml:"password" is:"secret" help:"password of the key store in tls.cert, or of an encrypted key"`
+	KeyPassword string `toml:"key_password" is:"secret" help:"password of the key in a JKS store, if it is not tls.password"`
+	CAPassword  string `toml:"ca_password" is:"secret" help:"password of the trust store in tls.ca"`
 }
 
 // The values of ListenerTLS.Clients and AdminTLS.Clients, as in Kafka's ssl.client.auth: a client

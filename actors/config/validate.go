@@ -199,7 +199,7 @@ func (v validator) httpTLS(prefix string, t *AdminTLS) {
 	if t.Names != "" && t.Clients == NoCertificates {
 		v.found.add("", prefix+"names", "has no effect unless "+prefix+"clients is requested or required")
 	}
-	if t.Cert != "" || t.Key != "" || t.CA != "" || t.Clients != NoCertificates {
+	if *t != (AdminTLS{Clients: NoCertificates, Names: t.Names}) {
 		checkTLS(t.Cert, t.CA, t.Clients, func(key, reason string) { v.found.add("", prefix+key, reason) })
 	}
 }

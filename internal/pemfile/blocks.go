@@ -14,6 +14,7 @@ type block struct {
 	label     string // in upper case
 	der       []byte // nil if the block is damaged or encrypted
 	encrypted bool
+	cipher    []byte // the content of an ENCRYPTED PRIVATE KEY that is not damaged
 }
 
 func (b block) damaged() bool { return b.der == nil && !b.encrypted }
@@ -99,7 +100,7 @@ func boundaryAt(text string, mark []int) (word, label string) {
 }
 
 func decode(label, body string) block {
-	if label == "ENCRYPTED PRIVATE KEY" || strings.Contains(body, "DEK-Info:") {
+	if strings.Contains(body, "DEK-Info:") {
 		return block{label: label, encrypted: true}
 	}
 	var encoded strings.Builder
@@ -110,7 +111,10 @@ func decode(label, body string) block {
 	}
 	der, err := base64.StdEncoding.DecodeString(encoded.String())
 	if err != nil {
-		return block{label: label}
+		der = nil
+	}
+	if label == "ENCRYPTED PRIVATE KEY" {
+		return block{label: label, encrypted: true, cipher: der}
 	}
 	return block{label: label, der: der}
 }

@@ -75,6 +75,17 @@ func (p KeyPair) TLS() tls.Certificate {
 	return pair
 }
 
+// EncryptedKeys returns the DER of each private key that the file has in encrypted PKCS #8.
+func (f File) EncryptedKeys() (keys [][]byte) {
+	blocks, _ := f.blocks() // A file without blocks has no keys.
+	for _, b := range blocks {
+		if b.cipher != nil {
+			keys = append(keys, b.cipher)
+		}
+	}
+	return keys
+}
+
 // keys returns the usable private keys of the file. There is at least one, or an error.
 func (f File) keys() ([]crypto.Signer, error) {
 	blocks, err := f.completeBlocks()

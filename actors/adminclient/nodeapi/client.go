@@ -18,6 +18,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
@@ -48,10 +49,9 @@ func New(settings config.Config, moreCAs ...string) (*Client, error) {
 		return nil, err
 	}
 	scheme, encryption := "http", (*tls.Config)(nil)
-	if own := settings.Admin.TLS; own.Cert != "" {
+	if settings.Admin.TLS.Cert != "" {
 		host, _, _ := net.SplitHostPort(address) // Dialable has joined it
-		files := certs.Files{Cert: own.Cert, Key: own.Key, CA: own.CA}
-		scheme, encryption = "https", certs.Client(files, host, append(moreCAs, settings.PeerTLS.CA)...)
+		scheme, encryption = "https", tlsfiles.Admin(&settings).Client(&settings, host, moreCAs...)
 	}
 	client := At(scheme+"://"+address, "", encryption)
 	client.id, client.key = settings.NodeID, settings.Admin.APIKey

@@ -9,11 +9,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/keystore"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
 // ErrUntrustedServer is wrapped by the error of a connection to a server that Client does not trust.
 var ErrUntrustedServer = errors.New("the server cannot be trusted")
+
+// TrustFile is a PEM file of CAs, or a trust store with its password.
+type TrustFile struct{ Path, Password string }
 
 // Client returns the TLS configuration for a program that has the server's own certificate files, such as
 // the CLI on the server's machine. The files are read at each handshake.
@@ -25,8 +29,8 @@ var ErrUntrustedServer = errors.New("the server cannot be trusted")
 //
 // If the server requests a client certificate, the client presents files.Cert, provided that the server
 // accepts its CA.
-func Client(files Files, host string, moreCAs ...string) *tls.Config {
-	c := client{files, host, append([]string{files.CA}, moreCAs...)}
+func Client(files Files, host string, moreCAs ...TrustFile) *tls.Config {
+	c := client{files, host, append([]TrustFile{{files.CA, files.CAPassword}}, moreCAs...)}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12, ServerName: host,
 		InsecureSkipVerify:   true, // verify does it, with more ways to be trusted
@@ -38,19 +42,23 @@ func Client(files Files, host string, moreCAs ...string) *tls.Config {
 type client struct {
 	files Files
 	host  string
-	cas   []string // The paths of all CA files. Empty ones are skipped.
+	cas   []TrustFile // Those without a path are skipped.
 }
 
 func (c client) verify(state tls.ConnectionState) error {
 	presented := state.PeerCertificates[0] // package tls refuses a server without one
-	own, ownErr := certificatesOf(c.files.Cert)
+	own, ownErr := certificatesOf(c.files.Cert, func(file pemfile.File) (pemfile.File, error) {
+		return keystore.Certificates(file, c.files.Password)
+	})
 	if len(own) > 0 && slices.ContainsFunc(own, presented.Equal) {
 		return nil
 	}
 	var authorities []*x509.Certificate
 	readErrors := []error{ownErr}
-	for _, path := range c.cas {
-		found, err := certificatesOf(path)
+	for _, ca := range c.cas {
+		found, err := certificatesOf(ca.Path, func(file pemfile.File) (pemfile.File, error) {
+			return keystore.Trusted(file, ca.Password)
+		})
 		authorities, readErrors = append(authorities, found...), append(readErrors, err)
 	}
 	if err := c.verifyChain(state.PeerCertificates, append(authorities, own...)); err != nil {
@@ -99,18 +107,40 @@ func namesOf(one *x509.Certificate) []string {
 
 // clientCertificate returns the certificate to present, or an empty one to present none.
 func (c client) clientCertificate(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	pair, err := pemfile.LoadKeyPair(c.files.Cert, c.files.Key)
+	pair, err := c.keyPair()
 	if err != nil || !pemfile.ValidAt(pair.Leaf, time.Now()) || request.SupportsCertificate(&pair) != nil {
 		return &tls.Certificate{}, nil
 	}
 	return &pair, nil
 }
 
-func certificatesOf(path string) ([]*x509.Certificate, error) {
+func (c client) keyPair() (tls.Certificate, error) {
+	set, err := Files{
+		Cert: c.files.Cert, Key: c.files.Key, Password: c.files.Password, KeyPassword: c.files.KeyPassword,
+	}.read()
+	if err == nil {
+		set, err = set.decode()
+	}
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	pair, err := pemfile.ParseKeyPair(set.cert, set.key, time.Now())
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return pair.TLS(), nil
+}
+
+func certificatesOf(
+	path string, toPEM func(pemfile.File) (pemfile.File, error),
+) ([]*x509.Certificate, error) {
 	if path == "" {
 		return nil, nil
 	}
 	read, err := pemfile.ReadRegular(path)
+	if err == nil {
+		read, err = toPEM(read)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,11 @@ type credentials struct {
 
 // load parses and checks the files. An error means that no handshake is possible with them.
 func load(set fileSet, options *Options, now time.Time) (*credentials, error) {
-	pair, err := pemfile.ParseKeyPair(set.cert, set.key, now)
+	decoded, err := set.decode()
+	if err != nil {
+		return nil, err
+	}
+	pair, err := pemfile.ParseKeyPair(decoded.cert, decoded.key, now)
 	if err != nil {
 		return nil, err
 	}
@@ -35,11 +39,11 @@ func load(set fileSet, options *Options, now time.Time) (*credentials, error) {
 		// record.
 		DynamicRecordSizingDisabled: true,
 	}}
-	if c.all, err = set.cert.Certificates(); err != nil {
+	if c.all, err = decoded.cert.Certificates(); err != nil {
 		return nil, err
 	}
 	if set.ca.Path != "" {
-		if err := c.loadCAs(options.Peer); err != nil {
+		if err := c.loadCAs(decoded.ca, options.Peer); err != nil {
 			return nil, fmt.Errorf("authorities: %w", err)
 		}
 	}
@@ -48,18 +52,18 @@ func load(set fileSet, options *Options, now time.Time) (*credentials, error) {
 	return c, c.check(options)
 }
 
-func (c *credentials) loadCAs(peer bool) (err error) {
-	if err := c.files.ca.Complete(); err != nil {
+func (c *credentials) loadCAs(file pemfile.File, peer bool) (err error) {
+	if err := file.Complete(); err != nil {
 		return err
 	}
-	if c.cas, err = c.files.ca.Bundle(pemfile.Clients); err != nil {
+	if c.cas, err = file.Bundle(pemfile.Clients); err != nil {
 		return err
 	}
 	c.config.ClientCAs, c.all = poolOf(c.cas.CAs), append(c.all, c.cas.CAs...)
 	if !peer {
 		return nil
 	}
-	servers, err := c.files.ca.Bundle(pemfile.Servers)
+	servers, err := file.Bundle(pemfile.Servers)
 	c.config.MinVersion, c.config.RootCAs = tls.VersionTLS13, poolOf(servers.CAs)
 	return err
 }

@@ -1,6 +1,6 @@
 // Package certs loads, validates and hot-reloads the TLS certificates of listeners and of the links between
 // nodes, and maps client certificates to principals. Open returns a Reloader, whose method Server gives the
-// configuration for tls.Server.
+// configuration for tls.Server. The files are PEM files, or JKS or PKCS #12 stores.
 //
 // # Reloading
 //

@@ -7,15 +7,24 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/keystore"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
-// Files are the PEM files of a listener, and whether its clients need certificates.
+// Files are the PEM files or the stores of a listener, and whether its clients need certificates.
 type Files struct {
 	Cert    string // the certificate and its intermediates, in any order
 	Key     string // the private key; empty: it is in Cert
 	CA      string // the CAs of client certificates; may be empty if Clients is "none"
 	Clients string // "none", "requested" or "required", as in Kafka's ssl.client.auth; empty: "none"
+
+	Password    string // of a key store in Cert or Key, or of an encrypted key
+	KeyPassword string // of the key in a JKS store; empty: Password
+	CAPassword  string // of a trust store in CA
+}
+
+func (f Files) keyPasswords() keystore.Passwords {
+	return keystore.Passwords{Store: f.Password, Key: f.KeyPassword}
 }
 
 // clientAuth returns how a listener treats the certificates of clients.
@@ -36,13 +45,16 @@ func (f Files) clientAuth() (tls.ClientAuthType, error) {
 	return auth, nil
 }
 
-// fileSet has the files of a listener at one moment.
+// fileSet has the files of a listener at one moment, as they are on the disk. Deriving the keys of a store
+// takes too long to do it each time that the files are compared.
 type fileSet struct {
+	source        Files
 	cert, key, ca pemfile.File
 	auth          tls.ClientAuthType
 }
 
 func (f Files) read() (set fileSet, err error) {
+	set.source = f
 	if set.auth, err = f.clientAuth(); err != nil {
 		return set, err
 	}
@@ -59,6 +71,22 @@ func (f Files) read() (set fileSet, err error) {
 		set.ca, err = pemfile.ReadRegular(f.CA)
 	}
 	return set, err
+}
+
+// decode returns the files as unencrypted PEM.
+func (s *fileSet) decode() (decoded fileSet, err error) {
+	decoded = *s
+	if decoded.cert, err = keystore.Keys(s.cert, s.source.keyPasswords()); err != nil {
+		return decoded, err
+	}
+	decoded.key = decoded.cert
+	if s.key.Path != s.cert.Path {
+		if decoded.key, err = keystore.Keys(s.key, s.source.keyPasswords()); err != nil {
+			return decoded, err
+		}
+	}
+	decoded.ca, err = keystore.Trusted(s.ca, s.source.CAPassword)
+	return decoded, err
 }
 
 func (s *fileSet) equal(other *fileSet) bool {

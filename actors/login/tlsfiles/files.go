@@ -1,6 +1,7 @@
 package tlsfiles
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/netip"
@@ -24,17 +25,38 @@ type CAFile struct {
 
 // Listener describes a Kafka listener of a completed configuration.
 func Listener(l *config.Listener) Endpoint {
-	return Endpoint{
-		certs.Files{Cert: l.TLS.Cert, Key: l.TLS.Key, CA: l.TLS.CA, Clients: l.TLS.Clients},
-		certs.Options{Listener: l.Name, Hosts: appendHost(nil, l.Advertise)},
+	return Endpoint{filesOf(l.TLS), certs.Options{Listener: l.Name, Hosts: appendHost(nil, l.Advertise)}}
+}
+
+func filesOf(t config.ListenerTLS) certs.Files {
+	return certs.Files{
+		Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients,
+		Password: t.Password, KeyPassword: t.KeyPassword, CAPassword: t.CAPassword,
 	}
+}
+
+func httpFilesOf(t config.AdminTLS) certs.Files {
+	return certs.Files{
+		Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients,
+		Password: t.Password, KeyPassword: t.KeyPassword, CAPassword: t.CAPassword,
+	}
+}
+
+// Client returns certs.Client for a program that has the configuration c of the endpoint's node. It trusts
+// the CAs in the PEM files moreCAs, and that of the links between nodes, which the nodes trust with all data.
+func (e Endpoint) Client(c *config.Config, host string, moreCAs ...string) *tls.Config {
+	var trusted []certs.TrustFile
+	for _, path := range moreCAs {
+		trusted = append(trusted, certs.TrustFile{Path: path})
+	}
+	peers := certs.TrustFile{Path: c.PeerTLS.CA, Password: c.PeerTLS.CAPassword}
+	return certs.Client(e.Files, host, append(trusted, peers)...)
 }
 
 // Admin describes the HTTP listener. It advertises no host, so names are checked only in a renewal.
 func Admin(c *config.Config) Endpoint {
-	t := &c.Admin.TLS
 	return Endpoint{
-		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients},
+		httpFilesOf(c.Admin.TLS),
 		certs.Options{Listener: "admin", OwnClient: true, KeepHosts: adminHosts(c)},
 	}
 }
@@ -49,9 +71,8 @@ func adminHosts(c *config.Config) (hosts []string) {
 
 // Registry describes the listener of the schema registry. As with Admin, names are checked only in a renewal.
 func Registry(c *config.Config) Endpoint {
-	t := &c.Registry.TLS
 	return Endpoint{
-		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients},
+		httpFilesOf(config.AdminTLS(c.Registry.TLS)),
 		certs.Options{Listener: "registry", KeepHosts: hostsOf(c, c.Registry.Bind)},
 	}
 }
@@ -83,7 +104,10 @@ func Peers(c *config.Config) Endpoint {
 		}
 	}
 	return Endpoint{
-		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: config.CertificatesRequired},
+		certs.Files{
+			Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: config.CertificatesRequired,
+			Password: t.Password, KeyPassword: t.KeyPassword, CAPassword: t.CAPassword,
+		},
 		certs.Options{Listener: "peers", Peer: true, Hosts: hosts, HasPeers: len(c.Peers) > 1 || c.Join != ""},
 	}
 }

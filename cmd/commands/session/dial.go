@@ -15,7 +15,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
@@ -95,11 +95,10 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 	}, nil
 }
 
-// listenerTLS verifies a host by the node's configuration. The CA of the peer links counts too, since the
-// nodes trust it with all data. The certificates, if any, are presented in place of the node's own.
+// listenerTLS verifies a host by the node's configuration. The certificates, if any, are presented in place
+// of the node's own.
 func (t *target) listenerTLS(host string, certificates []tls.Certificate) *tls.Config {
-	files := certs.Files{Cert: t.listener.TLS.Cert, Key: t.listener.TLS.Key, CA: t.listener.TLS.CA}
-	settings := certs.Client(files, host, t.settings.PeerTLS.CA)
+	settings := tlsfiles.Listener(t.listener).Client(t.settings, host)
 	if len(certificates) > 0 {
 		settings.Certificates, settings.GetClientCertificate = certificates, nil
 	}

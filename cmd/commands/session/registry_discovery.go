@@ -19,7 +19,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/schema/serde"
 )
@@ -137,9 +137,8 @@ func (s *Session) registryTLS(host string) (*tls.Config, error) {
 		return nil, err
 	}
 	if t.settings != nil && t.settings.Registry.TLS.Cert != "" {
-		own, given := t.settings.Registry.TLS, encryption.Certificates
-		files := certs.Files{Cert: own.Cert, Key: own.Key, CA: own.CA}
-		if encryption = certs.Client(files, host, t.CA, t.settings.PeerTLS.CA); len(given) > 0 {
+		given := encryption.Certificates
+		if encryption = tlsfiles.Registry(t.settings).Client(t.settings, host, t.CA); len(given) > 0 {
 			encryption.Certificates, encryption.GetClientCertificate = given, nil
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -186,9 +186,7 @@ func (d *Discoverer) adminClient(url string) *nodeapi.Client {
 	var encryption *tls.Config
 	if address, encrypted := strings.CutPrefix(url, "https://"); encrypted {
 		host, _, _ := net.SplitHostPort(address) // No certificate names an empty host.
-		own := settings.Admin.TLS
-		files := certs.Files{Cert: own.Cert, Key: own.Key, CA: own.CA}
-		encryption = certs.Client(files, host, login.CA, settings.PeerTLS.CA)
+		encryption = tlsfiles.Admin(settings).Client(settings, host, login.CA)
 	}
 	client := nodeapi.At(url, settings.Admin.APIKey, encryption)
 	client.DialEachRequest(d.Dial)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/keystore"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
@@ -74,7 +76,9 @@ func (f *File) tlsVersions() (lowest, highest uint16, err error) {
 
 // trustedCAs returns nil for the CAs of the machine.
 func (f *File) trustedCAs() (*x509.CertPool, error) {
-	store, err := f.store(passwords{store: f.Get("ssl.truststore.password"), withoutKeys: true},
+	password := f.Get("ssl.truststore.password")
+	toPEM := func(file pemfile.File) (pemfile.File, error) { return keystore.ServerCAs(file, password) }
+	store, err := f.store(toPEM,
 		"ssl.truststore.location", "ssl.truststore.certificates", "ssl.ca.location", "ssl.ca.pem")
 	if store == nil {
 		return nil, err
@@ -88,13 +92,19 @@ func (f *File) trustedCAs() (*x509.CertPool, error) {
 }
 
 func (f *File) clientCertificates() ([]tls.Certificate, error) {
-	secret := passwords{store: f.Get("ssl.keystore.password"), key: f.Get("ssl.key.password")}
-	chain, err := f.store(secret, "ssl.keystore.location", "ssl.keystore.certificate.chain",
+	passwords := keystore.Passwords{Store: f.Get("ssl.keystore.password"), Key: f.Get("ssl.key.password")}
+	toPEM := func(file pemfile.File) (pemfile.File, error) {
+		if passwords.Key == "" && len(file.EncryptedKeys()) > 0 {
+			return file, errors.New(file.Path + ": the key cannot be decrypted: ssl.key.password is missing")
+		}
+		return keystore.Keys(file, passwords)
+	}
+	chain, err := f.store(toPEM, "ssl.keystore.location", "ssl.keystore.certificate.chain",
 		"ssl.certificate.location", "ssl.certificate.pem")
 	if err != nil {
 		return nil, err
 	}
-	key, err := f.store(secret, "ssl.keystore.key", "ssl.key.location", "ssl.key.pem")
+	key, err := f.store(toPEM, "ssl.keystore.key", "ssl.key.location", "ssl.key.pem")
 	if err != nil || chain == nil && key == nil {
 		return nil, err
 	}
@@ -109,7 +119,9 @@ func (f *File) clientCertificates() ([]tls.Certificate, error) {
 var pemBoundary = regexp.MustCompile(`\s*(-----(BEGIN|END) [A-Z0-9 ]+-----)\s*`)
 
 // store returns as PEM what one of the properties contains or names. It returns nil if none is set.
-func (f *File) store(secret passwords, names ...string) (_ *pemfile.File, err error) {
+func (f *File) store(
+	toPEM func(pemfile.File) (pemfile.File, error), names ...string,
+) (_ *pemfile.File, err error) {
 	// To librdkafka, "probe" means the CAs of the machine.
 	names = slices.DeleteFunc(names, func(name string) bool {
 		return f.Get(name) == "" || f.Get(name) == "probe"
@@ -125,12 +137,15 @@ func (f *File) store(secret passwords, names ...string) (_ *pemfile.File, err er
 	if strings.HasSuffix(name, ".location") && !pemBoundary.MatchString(value) {
 		file, err = pemfile.Read(value)
 	}
-	if err == nil {
-		file.Text, err = secret.toPEM(file.Text)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+	if _, err := x509.ParseCertificate(file.Text); err == nil {
+		file.Text = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: file.Text})
+	}
 	file.Path = name
+	if file, err = toPEM(file); err != nil {
+		return nil, err
+	}
 	return &file, nil
 }
