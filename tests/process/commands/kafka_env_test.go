@@ -30,12 +30,16 @@ func (f composeFile) address(name string) string {
 	return f.addresses[name]
 }
 
+func (f composeFile) variables(environment string) []string {
+	return strings.Split(os.Expand(environment, f.address), "\n")
+}
+
 // up starts a node for each environment, which has a variable per line, and waits for their health checks.
 func (f composeFile) up(flags []string, environments ...string) (nodes []*node.Process) {
 	var checks [][]string
 	for _, text := range environments {
 		data := f.t.TempDir()
-		environ := append(strings.Split(os.Expand(text, f.address), "\n"), "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB")
+		environ := append(f.variables(text), "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB")
 		process, err := node.Launch(node.Options{Binary: program, Data: data, Env: environ, Args: flags})
 		if err != nil {
 			f.t.Fatal(err)

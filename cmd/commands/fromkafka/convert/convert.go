@@ -39,6 +39,7 @@ type conversion struct {
 	origins          map[string]string // It has the property from which each setting has come.
 	listeners, peers []table
 	problems         []Finding
+	loginCause       string // It is the property that turns on authentication or ACLs, if any.
 
 	env    *environment  // It is nil if a file is converted.
 	native config.Config // It is what the node's other sources say, and empty if a file is converted.
@@ -54,6 +55,7 @@ func File(file *properties.File, check func(config.Config) []string) (Report, er
 	}
 	c.suggestDataDir()
 	if c.convert(); len(c.problems) == 0 {
+		c.requireAdminLogin()
 		c.listUnused()
 		c.validate(check)
 	}

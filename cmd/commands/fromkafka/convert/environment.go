@@ -42,19 +42,20 @@ func applyEnvironment(source *config.Source, root string) ([]string, error) {
 	c := conversion{env: env, file: properties.New(env.values), settings: table{}, origins: map[string]string{}}
 	c.native, _, _ = config.Load(*source) // It may be incomplete by itself. The caller loads the whole.
 	c.readVariables(kafkaVariables(source.Environ))
+	env.jaasFile = c.otherJAASFile(source.Environ)
 	c.applyImageDefaults()
 	c.chooseDataDir(source)
-	if endpoints := c.convert(); len(c.problems) == 0 {
+	endpoints := c.convert()
+	if len(c.problems) == 0 {
 		c.checkIgnored(endpoints)
 		if c.file.Get("listeners", "port", "host.name") == "" && endpoints[0].security == "plaintext" {
 			c.listeners = nil // Kafka's default listener is the node's, which other sources may replace.
 		}
 	}
-	var problems []config.Problem
-	for _, finding := range slices.Concat(c.problems, c.ToDo) {
-		problems = append(problems, config.Problem{Origin: env.origin(finding.Property), Reason: finding.Text})
-	}
-	if len(problems) == 0 {
+	problems := c.merge(source)
+	if len(problems) == 0 && c.loginCause != "" {
+		merged, _, _ := config.Load(*source) // merge has found no problem.
+		c.settleLogins(&merged, endpoints, source.Asking)
 		problems = c.merge(source)
 	}
 	if len(problems) > 0 {
@@ -67,7 +68,13 @@ func applyEnvironment(source *config.Source, root string) ([]string, error) {
 var dispensable = regexp.MustCompile(`^(limits\.|log\.(compaction|index)_)`)
 
 // merge puts the result into the source, and returns the problems of the whole with their variables.
-func (c *conversion) merge(source *config.Source) []config.Problem {
+func (c *conversion) merge(source *config.Source) (problems []config.Problem) {
+	for _, finding := range slices.Concat(c.problems, c.ToDo) {
+		problems = append(problems, config.Problem{Origin: c.env.origin(finding.Property), Reason: finding.Text})
+	}
+	if len(problems) > 0 {
+		return problems
+	}
 	source.Converted = c.values()
 	values, _, err := config.InForce(*source)
 	if refused, is := errors.AsType[*config.Error](err); is {

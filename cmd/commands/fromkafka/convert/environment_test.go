@@ -51,6 +51,10 @@ func outcome(t *testing.T, container string) (string, error) {
 		passwords, _ := listener.Passwords()
 		text += fmt.Sprint(passwords)
 	}
+	for _, listener := range loaded.Listeners {
+		text += fmt.Sprintf("%q", []string{listener.TLS.Password, listener.TLS.KeyPassword, listener.TLS.CAPassword})
+	}
+	text += fmt.Sprint(loaded.PeerTLS, " first=", loaded.Access.FirstUser)
 	return text, err
 }
 

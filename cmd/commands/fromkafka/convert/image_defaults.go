@@ -9,6 +9,8 @@ import (
 const (
 	secretsDir       = "/etc/kafka/secrets/"
 	bitnamiConfigDir = "/opt/bitnami/kafka/config/"
+	apacheConfigDir  = "/opt/kafka/config/"
+	apacheMountDir   = "/mnt/shared/config/"
 )
 
 var (
@@ -19,7 +21,7 @@ var (
 
 // applyImageDefaults fills in the properties that the start scripts of the images derive.
 func (c *conversion) applyImageDefaults() {
-	for _, path := range []string{"/mnt/shared/config/server.properties", c.bitnamiFile("server.properties")} {
+	for _, path := range []string{apacheMountDir + "server.properties", c.bitnamiFile("server.properties")} {
 		if c.env.exists(path) {
 			c.task("", "Kafka would read %s. Convert it with config from-kafka, and remove it.", path)
 		}
@@ -35,8 +37,18 @@ func (c *conversion) applyImageDefaults() {
 		return
 	}
 	c.imply("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.enabled.mechanisms")
+	// Files for the other images often have a stray KAFKA_CFG_ variable. Their clients need no certificates.
+	if c.env.values["ssl.keystore.filename"] == "" || c.env.exists(c.bitnamiFile("certs")) ||
+		c.env.values["tls.client.auth"] != "" {
+		c.applyBitnamiTLS()
+	}
+}
+
+func (c *conversion) applyBitnamiTLS() {
 	c.imply("ssl.client.auth", cmp.Or(c.env.values["tls.client.auth"], "required"), "tls.client.auth")
-	c.imply("ssl.key.password", c.env.values["certificate.password"], "certificate.password")
+	for _, owner := range []string{"key", "keystore", "truststore"} {
+		c.imply("ssl."+owner+".password", c.env.values["certificate.password"], "certificate.password")
+	}
 	c.imply("ssl.truststore.location", c.env.values["tls.truststore.file"], "tls.truststore.file")
 	kind := strings.ToLower(cmp.Or(c.env.values["tls.type"], "jks"))
 	for _, store := range []string{"keystore", "truststore"} {
@@ -59,6 +71,20 @@ func (c *conversion) bitnamiFile(name string) string {
 		return path
 	}
 	return bitnamiConfigDir + name
+}
+
+// mountedFile returns where a file is that an image would have copied to path before Kafka reads it.
+func (c *conversion) mountedFile(path string) string {
+	if c.env.exists(path) {
+		return path
+	}
+	if name, found := strings.CutPrefix(path, bitnamiConfigDir); found {
+		return c.bitnamiFile(name)
+	}
+	if name, found := strings.CutPrefix(path, apacheConfigDir); found && c.env.exists(apacheMountDir+name) {
+		return apacheMountDir + name
+	}
+	return path
 }
 
 // keyFile returns the file in which Bitnami's image expects the key of a certificate. It returns "" if the

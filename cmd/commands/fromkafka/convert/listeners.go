@@ -129,7 +129,7 @@ func (c *conversion) convertListeners(endpoints []endpoint) {
 	if slices.ContainsFunc(c.listeners, func(one table) bool {
 		return one["sasl"] != nil || one["tls.clients"] == config.CertificatesRequired
 	}) {
-		c.set("admin.require_login", true, "listeners") // Kafka does not trust callers on its own machine either.
+		c.loginCause = "listeners"
 	}
 }
 
@@ -168,48 +168,4 @@ func (c *conversion) convertMechanisms(e endpoint) (kept []string) {
 			"first start, and create the other users with chronik-server user set.")
 	}
 	return kept
-}
-
-func (c *conversion) convertTLS(e endpoint, listener table) {
-	certificate := c.pemFile(e, "keystore")
-	listener["tls.cert"], listener["tls.key"] = certificate, c.env.keyFile(certificate)
-	clients := c.file.Get(e.prefix() + "ssl.client.auth")
-	if e.security == "ssl" { // With SASL, only the prefixed property counts (KIP-684).
-		_, clients = c.lookup(e, "ssl.client.auth")
-	}
-	if clients = strings.ToLower(clients); clients != "" && clients != config.NoCertificates {
-		listener["tls.clients"], listener["tls.ca"] = clients, c.pemFile(e, "truststore")
-		_, listener["tls.names"] = c.lookup(e, "ssl.principal.mapping.rules")
-	}
-}
-
-// pemFile returns the PEM file for a listener's "keystore" or "truststore". If that has yet to be made, a
-// task says how, and no node starts until then.
-func (c *conversion) pemFile(e endpoint, store string) string {
-	property, path := c.lookup(e, "ssl."+store+".location")
-	_, kind := c.lookup(e, "ssl."+store+".type")
-	_, keyPassword := c.lookup(e, "ssl.key.password")
-	for _, rest := range []string{"password", "key", "certificate.chain", "certificates"} {
-		name, _ := c.lookup(e, "ssl."+store+"."+rest) // The tasks below cover these properties.
-		property = cmp.Or(property, name)
-	}
-	property = cmp.Or(property, "ssl."+store+".location")
-	isPEM, hasFile := strings.EqualFold(kind, "PEM"), path != ""
-	path = cmp.Or(path, "/etc/chronik/"+e.name+"-"+store)
-	switch {
-	case hasFile && isPEM && (keyPassword == "" || store == "truststore"):
-		return path
-	case c.env != nil && c.env.exists(path+".pem"):
-		c.env.warn(property, "%s.pem is read in its place", path)
-	case !hasFile:
-		c.task(property, "Save the %s of %s as %s.pem, unencrypted.", store, e.name, path)
-	case isPEM:
-		c.task(property, "Save the certificates and the decrypted key (openssl pkey) as %s.pem.", path)
-	case store == "truststore":
-		c.task(property, "Save the output of keytool -list -rfc -keystore STORE as %s.pem.", path)
-	default:
-		c.task(property, "Save the output of openssl pkcs12 -nodes -in STORE as %s.pem, with mode 0600. "+
-			"Convert a JKS store first, with keytool -importkeystore -deststoretype PKCS12.", path)
-	}
-	return path + ".pem"
 }

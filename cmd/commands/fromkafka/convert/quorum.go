@@ -135,10 +135,14 @@ func (c *conversion) securePeers(endpoints []endpoint, link endpoint) {
 		}
 		return
 	}
-	keys := c.pemFile(link, "keystore")
-	c.set("peer_tls.cert", keys, property)
-	c.set("peer_tls.key", cmp.Or(c.env.keyFile(keys), keys), property)
-	c.set("peer_tls.ca", c.pemFile(link, "truststore"), property)
+	files := c.keyStore(link)
+	maps.Copy(files, c.trustStore(link))
+	files["key"] = cmp.Or(files["key"], files["cert"])
+	for key, value := range files {
+		if value != "" {
+			c.set("peer_tls."+key, value, property)
+		}
+	}
 	c.remind("inter.broker.listener.name", "Nodes authenticate each other by peer_tls, with certificates for "+
 		"their raft hosts. If you need no encryption, replace it by the same CHRONIK_PEER_SECRET on all nodes.")
 }

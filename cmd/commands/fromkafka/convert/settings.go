@@ -173,7 +173,7 @@ var builtInAuthorizer = regexp.MustCompile(`^(org\.apache\.)?kafka\..*(Standard|
 func (c *conversion) convertAccess() {
 	if name, class := c.file.Lookup("authorizer.class.name"); class != "" {
 		c.set("access.acls", true, name)
-		c.set("admin.require_login", true, name)
+		c.loginCause = name
 		if !builtInAuthorizer.MatchString(class) {
 			delete(c.settings, "access.open_unruled")
 			c.task(name, "Plugins cannot be loaded. The standard authorizer denies everything until you write "+

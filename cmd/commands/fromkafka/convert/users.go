@@ -2,6 +2,7 @@ package convert
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -16,6 +17,12 @@ import (
 const jaasProperty = "sasl.jaas.config"
 
 var jaasFileOption = regexp.MustCompile(`-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)`)
+
+// javaOptionVariables reach the JVM of a broker, as KAFKA_OPTS does. A later one overrides an earlier one.
+var javaOptionVariables = []string{
+	"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS",
+	"KAFKA_GC_LOG_OPTS", "KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "EXTRA_ARGS", "_JAVA_OPTIONS",
+}
 
 var quotedList = regexp.MustCompile(`^(".*"|'.*')$`)
 
@@ -73,10 +80,10 @@ func (c *conversion) loginModules(e endpoint, mechanism string) (string, []prope
 }
 
 func (c *conversion) modulesInFile(e endpoint) []properties.LoginModule {
-	path := c.bitnamiFile("kafka_jaas.conf")
-	if options := jaasFileOption.FindAllStringSubmatch(c.env.values["opts"], -1); options != nil {
+	path := cmp.Or(c.env.jaasFile, c.bitnamiFile("kafka_jaas.conf"))
+	if named := jaasFileIn(c.env.values["opts"]); named != "" {
 		c.file.Get("opts")
-		path = options[len(options)-1][1]
+		path = c.mountedFile(named)
 	} else if !c.env.exists(path) {
 		return nil
 	}
@@ -89,6 +96,24 @@ func (c *conversion) modulesInFile(e endpoint) []properties.LoginModule {
 		return modules
 	}
 	return sections["kafkaserver"]
+}
+
+// jaasFileIn returns the JAAS file that some options of Java name, or "".
+func jaasFileIn(options string) (path string) {
+	for _, match := range jaasFileOption.FindAllStringSubmatch(options, -1) {
+		path = match[1]
+	}
+	return path
+}
+
+// otherJAASFile returns the existing JAAS file that one of javaOptionVariables names, or "".
+func (c *conversion) otherJAASFile(environ []string) (path string) {
+	for _, name := range javaOptionVariables {
+		if named := c.mountedFile(jaasFileIn(config.Variable(environ, name))); named != "" && c.env.exists(named) {
+			path = named
+		}
+	}
+	return path
 }
 
 // addBitnamiUsers never adds the default user of the image, whose password is public. A JAAS configuration
@@ -127,14 +152,23 @@ func (c *conversion) addBitnamiUsers(passwords map[string]string, e endpoint) {
 }
 
 func (c *conversion) addUser(passwords map[string]string, property, name, password string) {
-	switch {
-	case users.Key{User: name, Mechanism: users.SHA256}.Check() != nil, strings.Contains(name, ":"):
-		c.task(property, "The name of a user is empty, too long, or has a colon.")
-	case password == "", strings.Contains(password, "${"), strings.ContainsFunc(password, unicode.IsControl):
-		c.task(property, "The password of %q is empty, or has a placeholder or a control character.", name)
+	switch problem := problemOfUser(name, password); {
+	case problem != "":
+		c.task(property, "%s", problem)
 	case passwords[name] != "" && passwords[name] != password:
 		c.task(property, "The user %q has two passwords at one listener.", name)
 	default:
 		passwords[name] = password
 	}
+}
+
+// problemOfUser says why a user could not log in, or returns "".
+func problemOfUser(name, password string) string {
+	switch {
+	case users.Key{User: name, Mechanism: users.SHA256}.Check() != nil, strings.Contains(name, ":"):
+		return "The name of a user is empty, too long, or has a colon."
+	case password == "", strings.Contains(password, "${"), strings.ContainsFunc(password, unicode.IsControl):
+		return fmt.Sprintf("The password of %q is empty, or has a placeholder or a control character.", name)
+	}
+	return ""
 }

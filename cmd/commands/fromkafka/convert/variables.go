@@ -29,6 +29,7 @@ type environment struct {
 	values    map[string]string // It has the value of each property, including the defaults of the image.
 	variables map[string]string // It has the variable from which a property has come.
 	implied   []string          // It lists the properties that the image has filled in.
+	jaasFile  string            // It is the JAAS file that a variable other than KAFKA_OPTS names.
 	warnings  []string
 }
 
