@@ -37,14 +37,21 @@ func (o object) at(path string) any {
 	return found
 }
 
+var chartDir = filepath.Join(root, "packaging", "helm", "chronik")
+
 // render returns what Helm would install as the release "orders", by kind and name, or what it says against it.
 func render(t *testing.T, flags ...string) (objects map[string]object, refusal string) {
+	t.Helper()
+	return renderChart(t, chartDir, flags...)
+}
+
+// renderChart is render for any chart.
+func renderChart(t *testing.T, chart string, flags ...string) (objects map[string]object, refusal string) {
 	t.Helper()
 	helm, err := exec.LookPath("helm")
 	if err != nil {
 		t.Skip("there is no helm; packaging/check.sh installs it")
 	}
-	chart := filepath.Join(root, "packaging", "helm", "chronik")
 	var said bytes.Buffer
 	command := exec.Command(helm, append([]string{"template", "orders", chart, "--namespace", "shop"}, flags...)...)
 	command.Stderr = &said
@@ -177,6 +184,8 @@ func TestAnUpgradeMayLackValues(t *testing.T) {
 	for _, value := range []string{
 		"settings", "secrets", "secrets.settings", "secrets.files", "resources", "image.tag", "image.pullSecrets",
 		"storage.class", "secureDefaults", "external", "serviceAccount", "env", "podLabels", "tolerations", "zones",
+		"nameOverride", "fullnameOverride", "useGlobals", "extraVolumes", "extraVolumeMounts", "podSecurityContext",
+		"securityContext", "serviceMonitor",
 	} {
 		if got := nodes(t, "--set="+value+"=null").at("spec.replicas"); got != 3 {
 			t.Errorf("without %s: got %v nodes, want 3", value, got)

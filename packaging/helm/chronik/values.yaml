@@ -1,5 +1,16 @@
 # How to install, secure and scale: https://github.com/chronik-go/chronik/blob/main/docs/operate/kubernetes.md
 
+# The switch for "condition: chronik.enabled" in a parent's Chart.yaml. With false, the chart has no objects.
+# enabled: true
+
+# The objects have the name of the release. With nameOverride it is RELEASE-NAME, and fullnameOverride replaces all of it.
+# Choose before the installation: with another name, the nodes get new and empty volumes.
+nameOverride: ""
+fullnameOverride: ""
+
+# Whether global.imageRegistry, global.imagePullSecrets and global.storageClass or global.defaultStorageClass apply.
+useGlobals: false
+
 # How many nodes: one, or three and more. A majority (quorum) has to run for the cluster to work.
 # The default is 3. "helm upgrade" adds nodes, or drains and removes the last ones. Without it, the value nodes counts.
 # replicas: 3
@@ -97,13 +108,37 @@ serviceAccount:
   # Whether the chart creates the account. With auto it does if there are annotations, or if zones come from Nodes and
   # there is no name.
   create: auto
-  # Empty: the name of the release if the account is created, and otherwise the default account of the namespace.
+  # Empty: the name of the other objects if the account is created, and otherwise the default account of the namespace.
   name: ""
   # Such as eks.amazonaws.com/role-arn. A node uses the role for its bucket if settings has remote.role = true.
   annotations: {}
 
 # More environment variables, as in a container. A value may contain $(CHRONIK_NODE_ID).
 env: []
+
+# More volumes, as in a pod, and their mounts in the container of a node. The scaling hook gets all but claims.
+extraVolumes: []
+extraVolumeMounts: []
+
+# Keys that replace those of the pods' security context, which are runAsNonRoot, runAsUser, runAsGroup and fsGroup 65532,
+# fsGroupChangePolicy and seccompProfile. "" removes a key, as OpenShift needs it for the three ids.
+podSecurityContext: {}
+# The same for the containers, which have a read-only root file system, no capabilities and no privilege escalation.
+securityContext: {}
+
+# A ServiceMonitor for the Prometheus Operator, which scrapes /metrics and /metrics/kafka of each node.
+serviceMonitor:
+  enabled: false
+  # Those by which your Prometheus selects monitors, such as release: kube-prometheus-stack.
+  labels: {}
+  # The rest is as in an endpoint of a ServiceMonitor. With admin.tls, give tlsConfig the CA, and basicAuth a user.
+  interval: ""
+  scrapeTimeout: ""
+  tlsConfig: {}
+  basicAuth: {}
+  authorization: {}
+  relabelings: []
+  metricRelabelings: []
 
 # Annotations of the StatefulSet, and annotations and labels of its pods.
 annotations: {}

@@ -1,16 +1,16 @@
 {{/* The entry of [[listeners]] for clients outside of Kubernetes, as JSON with its port. Empty without external.type. */}}
-{{- define "external.listener" -}}
+{{- define "chronik.external.listener" -}}
 {{- $listener := dict -}}
 {{- if (.Values.external).type -}}
   {{- $name := .Values.external.listener | default "external" -}}
-  {{- range (include "settings" . | fromJson).listeners -}}
+  {{- range (include "chronik.settings" . | fromJson).listeners -}}
     {{- if eq (toString .name) $name }}{{ $listener = . }}{{ end -}}
   {{- end -}}
   {{- if not $listener }}{{ fail (printf "external.listener: settings has no [[listeners]] with the name %q" $name) }}{{ end -}}
   {{- if not (regexMatch `^(0\.0\.0\.0|\[::\])?:[0-9]+$` (toString $listener.bind)) }}
     {{- fail (printf "external.listener: %s has to listen on all addresses, as with bind = \":9094\"" $name) }}
   {{- end -}}
-  {{- if lt (include "ports" . | fromJsonArray | len) 2 }}
+  {{- if lt (include "chronik.ports" . | fromJsonArray | len) 2 }}
     {{- fail "external: clients inside of Kubernetes need a listener too: add one, or keep the open one with bind.kafka = \":9092\"" }}
   {{- end -}}
   {{- if not .Values.external.allowInsecure -}}
@@ -27,18 +27,18 @@
 {{- end }}
 
 {{/* The entries of external.possibleNodes for the nodes that exist. */}}
-{{- define "external.nodes" -}}
-{{- $all := include "external.possibleNodes" . | fromJsonArray -}}
-{{- slice $all 0 (min (len $all) (include "replicas" .)) | toJson -}}
+{{- define "chronik.external.nodes" -}}
+{{- $all := include "chronik.external.possibleNodes" . | fromJsonArray -}}
+{{- slice $all 0 (min (len $all) (include "chronik.replicas" .)) | toJson -}}
 {{- end }}
 
 {{/*
 A JSON list with the id, address, port, traffic policy and annotations of each node's Service. It includes the nodes that
 may be added later, so that the environment of the pods does not depend on their number.
 */}}
-{{- define "external.possibleNodes" -}}
+{{- define "chronik.external.possibleNodes" -}}
 {{- $nodes := list -}}
-{{- with $listener := include "external.listener" . | fromJson -}}
+{{- with $listener := include "chronik.external.listener" . | fromJson -}}
   {{- $external := $.Values.external -}}
   {{- $isNodePort := eq $external.type "NodePort" -}}
   {{- if and $isNodePort (or $external.sourceRanges $external.class) }}
@@ -46,7 +46,7 @@ may be added later, so that the environment of the pods does not depend on their
   {{- end -}}
   {{- $taken := dict -}}
   {{- range $index := until 100 -}}
-    {{- $exists := lt $index (include "replicas" $ | int) -}}
+    {{- $exists := lt $index (include "chronik.replicas" $ | int) -}}
     {{- $id := add1 $index | toString -}}
     {{- $own := get ($external.nodes | default dict) $id | default dict -}}
     {{- $host := $own.host | default $external.host | default "" | replace "{id}" $id -}}
@@ -69,10 +69,10 @@ may be added later, so that the environment of the pods does not depend on their
 {{- end }}
 
 {{/* The environment variables from which each node takes its own address. */}}
-{{- define "external.env" -}}
-{{- with include "external.listener" . | fromJson -}}
+{{- define "chronik.external.env" -}}
+{{- with include "chronik.external.listener" . | fromJson -}}
 {{- $addresses := list -}}
-{{- range include "external.possibleNodes" $ | fromJsonArray }}{{ $addresses = append $addresses (printf "%s=%s" .id .address) }}{{ end }}
+{{- range include "chronik.external.possibleNodes" $ | fromJsonArray }}{{ $addresses = append $addresses (printf "%s=%s" .id .address) }}{{ end }}
 - name: HOST_IP
   valueFrom:
     fieldRef:

@@ -2,7 +2,7 @@
 The settings as JSON. What cannot work on Kubernetes is refused here, before a node is stopped for it. What else is
 wrong with them, the first node that gets them says, and the others go on as they were.
 */}}
-{{- define "settings" -}}
+{{- define "chronik.settings" -}}
 {{- $settings := .Values.settings | default "" | fromToml -}}
 {{- with $settings.Error }}{{ fail (printf "settings: %s" .) }}{{ end -}}
 {{- $bind := $settings.bind | default dict -}}
@@ -14,7 +14,7 @@ wrong with them, the first node that gets them says, and the others go on as the
 {{- if not (has (regexFind ":[0-9]+$" ($bind.kafka | default "")) (list "" ":9092")) }}
   {{- fail "settings: the port of bind.kafka is 9092: give [[listeners]] others" }}
 {{- end -}}
-{{- $nodes := include "replicas" . | int -}}
+{{- $nodes := include "chronik.replicas" . | int -}}
 {{- $copies := dict "replication_factor" $settings.replication_factor
   "groups.offsets_replication_factor" (dig "groups" "offsets_replication_factor" 0 $settings)
   "transactions.state_replication_factor" (dig "transactions" "state_replication_factor" 0 $settings) -}}
@@ -26,15 +26,16 @@ wrong with them, the first node that gets them says, and the others go on as the
 {{- if and (gt $nodes 1) (compact $advertised) }}
   {{- fail "settings: with advertise clients are told one address for all nodes: leave it out, and use the value external for clients outside" }}
 {{- end -}}
-{{- if and (contains "\"/secrets/" (toJson $settings)) (not (.Values.secrets).files) }}
+{{- $hasFiles := or (.Values.secrets).files (regexMatch `"mountPath":"/secrets[/"]` (toJson .Values.extraVolumeMounts)) -}}
+{{- if and (contains "\"/secrets/" (toJson $settings)) (not $hasFiles) }}
   {{- fail "settings name files in /secrets: secrets.files has to name the Secret with them" }}
 {{- end -}}
 {{- toJson $settings -}}
 {{- end }}
 
 {{/* The ports for clients, as JSON: 9092, unless there are only [[listeners]], and those of these. */}}
-{{- define "ports" -}}
-{{- $settings := include "settings" . | fromJson -}}
+{{- define "chronik.ports" -}}
+{{- $settings := include "chronik.settings" . | fromJson -}}
 {{- $first := dig "bind" "kafka" (empty $settings.listeners | ternary ":9092" "off") $settings -}}
 {{- $ports := list -}}
 {{- range prepend ($settings.listeners | default list) (dict "bind" $first) -}}
@@ -47,14 +48,14 @@ wrong with them, the first node that gets them says, and the others go on as the
 {{- end }}
 
 {{/* Kubernetes wants a name for each port. */}}
-{{- define "port" -}}
+{{- define "chronik.port" -}}
 {{ eq (int .) 9092 | ternary "kafka" (printf "kafka-%d" (int .)) }}
 {{- end }}
 
 {{/* The port at which other pods reach the schema registry, or nothing. */}}
-{{- define "registry.port" -}}
+{{- define "chronik.registry.port" -}}
 {{- $enabled := (.Values.registry).enabled | default false -}}
-{{- $bind := dig "registry" "bind" "" (include "settings" . | fromJson) | default (ternary ":8081" "off" $enabled) -}}
+{{- $bind := dig "registry" "bind" "" (include "chronik.settings" . | fromJson) | default (ternary ":8081" "off" $enabled) -}}
 {{- if not (regexMatch `^(off$|127\.|localhost|\[::1\])` ($bind | trim | lower)) -}}
   {{- regexFind ":[0-9]+$" (trim $bind) | trimPrefix ":" | default "8081" -}}
 {{- else if $enabled -}}

@@ -2,21 +2,21 @@
 The value zones.source, with auto resolved. An upgrade keeps what the release has, because "node" needs a ClusterRole
 and may change the service account of the pods.
 */}}
-{{- define "zones.source" -}}
+{{- define "chronik.zones.source" -}}
 {{- $source := (.Values.zones).source | default "auto" -}}
-{{- $hasRack := or (include "settings" . | fromJson).rack (contains "\"CHRONIK_RACK\"" (toJson .Values)) -}}
+{{- $hasRack := or (include "chronik.settings" . | fromJson).rack (contains "\"CHRONIK_RACK\"" (toJson .Values)) -}}
 {{- if ne $source "auto" -}}
   {{- $source -}}
-{{- else if or $hasRack (not (include "imageIsCurrent" .)) -}}
+{{- else if or $hasRack (not (include "chronik.imageIsCurrent" .)) -}}
   none
-{{- else if .Release.IsInstall -}}
+{{- else if include "chronik.isNew" . -}}
   node
 {{- else -}}
-  {{- get (include "recorded" . | fromJson) "chronik/zones" | default "none" -}}
+  {{- get (include "chronik.recorded" . | fromJson) "chronik/zones" | default "none" -}}
 {{- end -}}
 {{- end }}
 
-{{- define "zones.label" -}}
+{{- define "chronik.zones.label" -}}
 {{- (.Values.zones).label | default "topology.kubernetes.io/zone" -}}
 {{- end }}
 
@@ -24,10 +24,10 @@ and may change the service account of the pods.
 The value affinity as JSON, with a preference for the zones that have the fewest nodes. A second topology spread
 constraint would not do: the scheduler ignores all constraints for a machine that lacks one of their labels.
 */}}
-{{- define "zones.affinity" -}}
+{{- define "chronik.zones.affinity" -}}
 {{- $affinity := .Values.affinity | default dict | deepCopy -}}
 {{- if not (or .Values.topologySpreadConstraints $affinity.podAntiAffinity) -}}
-  {{- $term := dict "topologyKey" (include "zones.label" .) "labelSelector" (dict "matchLabels" (include "selector" . | fromYaml)) -}}
+  {{- $term := dict "topologyKey" (include "chronik.zones.label" .) "labelSelector" (dict "matchLabels" (include "chronik.selector" . | fromYaml)) -}}
   {{- $_ := set $affinity "podAntiAffinity"
     (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) -}}
 {{- end -}}

@@ -1,23 +1,25 @@
+{{- if include "chronik.enabled" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  name: {{ include "chronik.fullname" . }}
+  labels: {{- include "chronik.labels" . | nindent 4 }}
   annotations:
-    chronik/secure-defaults: {{ include "secureDefaults" . | quote }}
-    chronik/zones: {{ include "zones.source" . }}
-    {{- if include "imageIsCurrent" . }}
-    chronik/replicas: {{ include "replicas" . | quote }}
-    chronik/shrunk-at: {{ include "scaling.shrunkAt" . | quote }}
+    chronik/secure-defaults: {{ include "chronik.secureDefaults" . | quote }}
+    chronik/zones: {{ include "chronik.zones.source" . }}
+    {{- if include "chronik.imageIsCurrent" . }}
+    chronik/replicas: {{ include "chronik.replicas" . | quote }}
+    chronik/shrunk-at: {{ include "chronik.scaling.shrunkAt" . | quote }}
     {{- end }}
 data:
   chronik.toml: |
     {{- with .Values.settings }}
     {{- . | trim | nindent 4 }}
     {{ end }}
-    {{- range $id := untilStep 1 (include "replicas" . | add1 | int) 1 }}
+    {{- range $id := untilStep 1 (include "chronik.replicas" . | add1 | int) 1 }}
     [[peers]]
     id = {{ $id }}
-    kafka = "{{ $.Release.Name }}-{{ $id }}.{{ include "domain" $ }}:9092"
-    raft = "{{ $.Release.Name }}-{{ $id }}.{{ include "domain" $ }}:5001"
+    kafka = "{{ include "chronik.fullname" $ }}-{{ $id }}.{{ include "chronik.domain" $ }}:9092"
+    raft = "{{ include "chronik.fullname" $ }}-{{ $id }}.{{ include "chronik.domain" $ }}:5001"
     {{ end }}
+{{- end }}

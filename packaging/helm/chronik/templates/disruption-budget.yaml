@@ -1,10 +1,12 @@
+{{- if include "chronik.enabled" . -}}
 # Machines are emptied one after the other.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  name: {{ include "chronik.fullname" . }}
+  labels: {{- include "chronik.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "selector" . | nindent 6 }}
+    matchLabels: {{- include "chronik.selector" . | nindent 6 }}
+{{- end }}

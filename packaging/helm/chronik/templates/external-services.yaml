@@ -1,12 +1,13 @@
-{{- $listener := include "external.listener" . | fromJson -}}
-{{- range include "external.nodes" . | fromJsonArray }}
+{{- if include "chronik.enabled" . -}}
+{{- $listener := include "chronik.external.listener" . | fromJson -}}
+{{- range include "chronik.external.nodes" . | fromJsonArray }}
 ---
 # Kafka clients connect to the leader of each partition, so each node needs an address of its own.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $.Release.Name }}-{{ .id }}-ext
-  labels: {{- include "labels" $ | nindent 4 }}
+  name: {{ include "chronik.fullname" $ }}-{{ .id }}-ext
+  labels: {{- include "chronik.labels" $ | nindent 4 }}
   {{- with .annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -22,13 +23,14 @@ spec:
   loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
   {{- end }}
   selector:
-    {{- include "selector" $ | nindent 4 }}
-    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ .id }}
+    {{- include "chronik.selector" $ | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ include "chronik.fullname" $ }}-{{ .id }}
   ports:
     - name: kafka
       port: {{ .port }}
-      targetPort: {{ include "port" $listener.port }}
+      targetPort: {{ include "chronik.port" $listener.port }}
       {{- if eq $.Values.external.type "NodePort" }}
       nodePort: {{ .port }}
       {{- end }}
+{{- end }}
 {{- end }}

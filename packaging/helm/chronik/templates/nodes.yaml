@@ -1,5 +1,7 @@
-{{- $zones := include "zones.source" . -}}
-{{- $hasProbes := include "imageHasProbes" . -}}
+{{- if include "chronik.enabled" . -}}
+{{- include "chronik.checkName" . -}}
+{{- $zones := include "chronik.zones.source" . -}}
+{{- $hasProbes := include "chronik.imageHasProbes" . -}}
 {{- $stopWait := .Values.stopWaitSeconds | default 3600 | int -}}
 {{- $furtherDisks := list -}}
 {{- range untilStep 2 (add1 (.Values.storage.disks | default 1) | int) 1 -}}
@@ -8,32 +10,32 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  name: {{ include "chronik.fullname" . }}
+  labels: {{- include "chronik.labels" . | nindent 4 }}
   {{- with .Values.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  replicas: {{ include "replicas" . }}
-  serviceName: {{ .Release.Name }}-nodes
+  replicas: {{ include "chronik.replicas" . }}
+  serviceName: {{ include "chronik.fullname" . }}-nodes
   # Nodes start together, since a new cluster needs them all. With this policy a rollout may wait only for the
   # pods that it has updated, and delete one while a pod with a lower number is down. The preStop hook covers that.
   podManagementPolicy: Parallel
   ordinals:
     start: 1
   selector:
-    matchLabels: {{- include "selector" . | nindent 6 }}
+    matchLabels: {{- include "chronik.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      labels: {{- merge (include "chronik.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        {{- if include "imageIsCurrent" . }}
+        {{- if include "chronik.imageIsCurrent" . }}
         # Other settings restart the nodes. Other [[peers]] do not, since nodes learn of each other from the metadata.
-        checksum/configuration: {{ print (.Values.settings | default "" | trim) (include "scaling.shrunkAt" .) | sha256sum | quote }}
+        checksum/configuration: {{ print (.Values.settings | default "" | trim) (include "chronik.scaling.shrunkAt" .) | sha256sum | quote }}
         {{- else }}
         checksum/configuration: {{ include (print .Template.BasePath "/configuration.yaml") . | sha256sum }}
         {{- end }}
-        {{- with include "secrets.checksum" . }}
+        {{- with include "chronik.secrets.checksum" . }}
         checksum/secrets: {{ quote . }}
         {{- end }}
         {{- with (.Values.serviceAccount).annotations }}
@@ -44,17 +46,17 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with include "createdAccount" . | default (.Values.serviceAccount).name }}
+      {{- with include "chronik.createdAccount" . | default (.Values.serviceAccount).name }}
       serviceAccountName: {{ quote . }}
       {{- end }}
-      {{- include "pod.common" . | nindent 6 }}
+      {{- include "chronik.pod.common" . | nindent 6 }}
       # Time for preStop and limits.drain_time.
       {{- if not $hasProbes }}
       terminationGracePeriodSeconds: 120
       {{- else }}
       terminationGracePeriodSeconds: {{ add $stopWait 60 }}
       {{- end }}
-      {{- with include "zones.affinity" . | fromJson }}
+      {{- with include "chronik.zones.affinity" . | fromJson }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.topologySpreadConstraints }}
@@ -65,17 +67,17 @@ spec:
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{- include "selector" . | nindent 14 }}
+            matchLabels: {{- include "chronik.selector" . | nindent 14 }}
       {{- end }}
       {{- if ne $zones "none" }}
       initContainers:
         - name: zone
-          {{- include "container.common" . | nindent 10 }}
+          {{- include "chronik.container.common" . | nindent 10 }}
           args:
             - kubernetes
             - zone
             - /data/.zone
-            - --label={{ include "zones.label" . }}
+            - --label={{ include "chronik.zones.label" . }}
             - {{ eq $zones "node" | ternary "--machine=$(MACHINE)" "--zone=$(ZONE)" }}
           terminationMessagePolicy: FallbackToLogsOnError
           env:
@@ -86,7 +88,7 @@ spec:
             - name: ZONE
               valueFrom:
                 fieldRef:
-                  fieldPath: metadata.labels['{{ include "zones.label" . }}']
+                  fieldPath: metadata.labels['{{ include "chronik.zones.label" . }}']
           # The same resources cost nothing, and keep the pod's class of service.
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
@@ -98,7 +100,7 @@ spec:
       {{- end }}
       containers:
         - name: chronik
-          {{- include "container.common" . | nindent 10 }}
+          {{- include "chronik.container.common" . | nindent 10 }}
           args: [start]
           env:
             - name: CHRONIK_CONFIG
@@ -115,29 +117,29 @@ spec:
               value: 0.0.0.0:10001
             - name: CHRONIK_BIND_RAFT
               value: 0.0.0.0:5001
-            {{- if and (.Values.registry).enabled (not (dig "registry" "bind" "" (include "settings" . | fromJson))) }}
+            {{- if and (.Values.registry).enabled (not (dig "registry" "bind" "" (include "chronik.settings" . | fromJson))) }}
             - name: CHRONIK_REGISTRY_BIND
               value: 0.0.0.0:8081
             {{- end }}
             - name: CHRONIK_KUBERNETES_POD_ADDRESS
-              value: "{{ .Release.Name }}-{id}.{{ include "domain" . }}:5001"
+              value: "{{ include "chronik.fullname" . }}-{id}.{{ include "chronik.domain" . }}:5001"
             {{- if ne $zones "none" }}
             - name: CHRONIK_KUBERNETES_ZONE_FILE
               value: /data/.zone
             {{- end }}
-            {{- $reconciler := (include "settings" . | fromJson).reconciler | default dict }}
+            {{- $reconciler := (include "chronik.settings" . | fromJson).reconciler | default dict }}
             {{- if not (or (hasKey $reconciler "maintenance_on_stop") (contains "_MAINTENANCE_ON_STOP\"" (toJson .Values))) }}
             # A stop does what "cluster maintenance on" does, until the node is back and has caught up.
             - name: CHRONIK_RECONCILER_MAINTENANCE_ON_STOP
               value: "true"
             {{- end }}
-            {{- with print (include "secureDefaults.env" .) (include "external.env" .) }}
+            {{- with print (include "chronik.secureDefaults.env" .) (include "chronik.external.env" .) }}
             {{- trim . | nindent 12 }}
             {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          {{- with include "settingsSecrets" . | fromJsonArray }}
+          {{- with include "chronik.settingsSecrets" . | fromJsonArray }}
           envFrom:
             {{- range . }}
             - secretRef:
@@ -145,12 +147,12 @@ spec:
             {{- end }}
           {{- end }}
           ports:
-            {{- range include "ports" . | fromJsonArray }}
-            - {name: {{ include "port" . }}, containerPort: {{ . }}}
+            {{- range include "chronik.ports" . | fromJsonArray }}
+            - {name: {{ include "chronik.port" . }}, containerPort: {{ . }}}
             {{- end }}
             - {name: raft, containerPort: 5001}
             - {name: http, containerPort: 10001}
-            {{- with include "registry.port" . }}
+            {{- with include "chronik.registry.port" . }}
             - {name: registry, containerPort: {{ . }}}
             {{- end }}
           # A command asks /healthz, since the HTTP listener may want a certificate, of which Kubernetes has none.
@@ -189,7 +191,7 @@ spec:
             preStop:
               exec:
                 # Other replicas may be out of sync when this node is stopped: another machine may have failed.
-                {{- $mayNeedLogin := or (eq (include "secureDefaults" .) "true") (toJson .Values | lower | contains "require_login") }}
+                {{- $mayNeedLogin := or (eq (include "chronik.secureDefaults" .) "true") (toJson .Values | lower | contains "require_login") }}
                 {{- if $hasProbes }}
                 command: [/usr/bin/chronik-server, cluster, can-stop, --wait, {{ $stopWait }}s, --delay, 5s]
                 {{- else if $mayNeedLogin }}
@@ -210,10 +212,13 @@ spec:
             {{- if (.Values.secrets).files }}
             - {name: secrets, mountPath: /secrets, readOnly: true}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: configuration
           configMap:
-            name: {{ .Release.Name }}
+            name: {{ include "chronik.fullname" . }}
         {{- with (.Values.secrets).files }}
         - name: secrets
           secret:
@@ -227,16 +232,20 @@ spec:
               - serviceAccountToken: {path: token, expirationSeconds: 600}
               - configMap: {name: kube-root-ca.crt}
         {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     {{- range prepend $furtherDisks "data" }}
     - metadata:
         name: {{ . }}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with ($.Values.storage).class }}
+        {{- with include "chronik.storageClass" $ }}
         storageClassName: {{ . }}
         {{- end }}
         resources:
           requests:
             storage: {{ $.Values.storage.size }}
     {{- end }}
+{{- end }}

@@ -1,37 +1,38 @@
-{{- if include "imageIsCurrent" . -}}
+{{- if and (include "chronik.enabled" .) (include "chronik.imageIsCurrent" .) -}}
+{{- $extra := include "chronik.scaling.volumes" . | fromJson -}}
 # Announces new nodes, or drains and removes the last ones, before Helm changes the StatefulSet. The Job has the
 # configuration of the running release. That is optional, since Argo CD runs the hook before an installation too.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-scale
-  labels: {{- include "labels" . | nindent 4 }}
+  name: {{ include "chronik.fullname" . }}-scale
+  labels: {{- include "chronik.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: {{ include "scaling.events" . }}
+    helm.sh/hook: {{ include "chronik.scaling.events" . }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
   template:
     metadata:
-      labels: {{- merge (include "scaling.selector" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      labels: {{- merge (include "chronik.scaling.selector" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
-      {{- with and (not (include "createdAccount" .)) (.Values.serviceAccount).name }}
+      {{- with and (not (include "chronik.createdAccount" .)) (.Values.serviceAccount).name }}
       serviceAccountName: {{ quote . }}
       {{- end }}
-      {{- include "pod.common" . | nindent 6 }}
+      {{- include "chronik.pod.common" . | nindent 6 }}
       {{- with (.Values.affinity).nodeAffinity }}
       affinity:
         nodeAffinity: {{- toYaml . | nindent 10 }}
       {{- end }}
       containers:
         - name: scale
-          {{- include "container.common" . | nindent 10 }}
-          args: [kubernetes, scale, {{ include "replicas" . | quote }}]
+          {{- include "chronik.container.common" . | nindent 10 }}
+          args: [kubernetes, scale, {{ include "chronik.replicas" . | quote }}]
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - {name: CHRONIK_CONFIG, value: /etc/chronik/chronik.toml}
@@ -39,7 +40,7 @@ spec:
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          {{- with include "settingsSecrets" . | fromJsonArray }}
+          {{- with include "chronik.settingsSecrets" . | fromJsonArray }}
           envFrom:
             {{- range . }}
             - secretRef: {name: {{ quote . }}, optional: true}
@@ -53,11 +54,17 @@ spec:
             {{- if (.Values.secrets).files }}
             - {name: secrets, mountPath: /secrets, readOnly: true}
             {{- end }}
+            {{- with $extra.mounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: configuration
-          configMap: {name: {{ quote .Release.Name }}, optional: true}
+          configMap: {name: {{ quote (include "chronik.fullname" .) }}, optional: true}
         {{- with (.Values.secrets).files }}
         - name: secrets
           secret: {secretName: {{ quote . }}, defaultMode: 0440, optional: true}
+        {{- end }}
+        {{- range $extra.volumes }}
+        - {{ toJson . }}
         {{- end }}
 {{- end }}

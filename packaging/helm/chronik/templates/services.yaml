@@ -1,16 +1,17 @@
+{{- if include "chronik.enabled" . -}}
 # Where clients begin: any node tells them the addresses of all.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "labels" . | nindent 4 }}
+  name: {{ include "chronik.fullname" . }}
+  labels: {{- include "chronik.labels" . | nindent 4 }}
 spec:
-  selector: {{- include "selector" . | nindent 4 }}
+  selector: {{- include "chronik.selector" . | nindent 4 }}
   ports:
-    {{- range include "ports" . | fromJsonArray }}
-    - {name: {{ include "port" . }}, port: {{ . }}, targetPort: {{ include "port" . }}}
+    {{- range include "chronik.ports" . | fromJsonArray }}
+    - {name: {{ include "chronik.port" . }}, port: {{ . }}, targetPort: {{ include "chronik.port" . }}}
     {{- end }}
-    {{- with include "registry.port" . }}
+    {{- with include "chronik.registry.port" . }}
     - {name: registry, port: {{ . }}, targetPort: registry}
     {{- end }}
 ---
@@ -18,18 +19,19 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-nodes
-  labels: {{- include "labels" . | nindent 4 }}
+  name: {{ include "chronik.fullname" . }}-nodes
+  labels: {{- include "chronik.labels" . | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "selector" . | nindent 4 }}
+  selector: {{- include "chronik.selector" . | nindent 4 }}
   ports:
-    {{- range include "ports" . | fromJsonArray }}
-    - {name: {{ include "port" . }}, port: {{ . }}, targetPort: {{ include "port" . }}}
+    {{- range include "chronik.ports" . | fromJsonArray }}
+    - {name: {{ include "chronik.port" . }}, port: {{ . }}, targetPort: {{ include "chronik.port" . }}}
     {{- end }}
     - {name: raft, port: 5001, targetPort: raft}
     - {name: http, port: 10001, targetPort: http}
-    {{- with include "registry.port" . }}
+    {{- with include "chronik.registry.port" . }}
     - {name: registry, port: {{ . }}, targetPort: registry}
     {{- end }}
+{{- end }}
