@@ -77,8 +77,8 @@ func optionalConfigs(s *ops.Session, client *kadm.Client, names []string) (map[s
 }
 
 func configOf(one *kadm.Config) Config {
-	const own = kmsg.ConfigSourceDynamicTopicConfig
-	found := Config{Key: one.Key, Value: one.MaybeValue(), Set: one.Source == own}
+	found := Config{Key: one.Key, Value: one.MaybeValue()}
+	found.Set = kafkaconfig.IsStoredOnTopic(one.Key, kafkaconfig.Source(one.Source))
 	if one.Sensitive {
 		found.Value = hidden
 	}

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/protocol"
@@ -21,10 +23,16 @@ func CheckDeletable(layers kafkaconfig.Layers, topic *image.Topic) error {
 }
 
 // keepProtection keeps the protection of a topic through a request that replaces all configs without naming
-// it. A tool that was written for Kafka does not know the config, and would drop it.
+// it. A tool that was written for Kafka does not know the config, and would drop it. The protection is then
+// marked as kept until a request names it, so that the tool finds exactly the configs that it has set.
 func keepProtection(has image.Configs, next map[string]string, r AlterConfig) {
-	if _, named := next[kafkaconfig.DeletionProtection]; r.Replace && !named && kafkaconfig.IsProtected(has) {
+	delete(next, kafkaconfig.ProtectionKept)
+	named := slices.ContainsFunc(r.Changes, func(change Change) bool {
+		return change.Name == kafkaconfig.DeletionProtection
+	})
+	if !named && kafkaconfig.IsProtected(has) && (r.Replace || has[kafkaconfig.ProtectionKept] != "") {
 		next[kafkaconfig.DeletionProtection] = has[kafkaconfig.DeletionProtection]
+		next[kafkaconfig.ProtectionKept] = "true"
 	}
 }
 

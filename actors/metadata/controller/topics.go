@@ -87,6 +87,7 @@ func (p *Planner) topicConfigs(tail *image.Image, r CreateTopic) (map[string]str
 	if r.ID.IsZero() { // no restore, but perhaps a tool that copies the configs of a restored topic
 		delete(configs, kafkaconfig.RemoteRestored)
 		delete(configs, kafkaconfig.RestorePending)
+		delete(configs, kafkaconfig.ProtectionKept)
 	}
 	if err := changeCopy(tail, nil, configs, wanted[image.CopyConfig]); err != nil {
 		return nil, err

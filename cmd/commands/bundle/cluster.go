@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/transactions"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -142,7 +143,9 @@ func topicConfigs(ctx context.Context, client *kadm.Client) (any, error) {
 		return nil, err
 	}
 	configs, err := client.DescribeTopicConfigs(ctx, found.Names()...)
-	return changed(configs, kmsg.ConfigSourceDynamicTopicConfig), err
+	return changed(configs, func(config kadm.Config) bool {
+		return kafkaconfig.IsStoredOnTopic(config.Key, kafkaconfig.Source(config.Source))
+	}), err
 }
 
 func brokerConfigs(ctx context.Context, client *kadm.Client) (any, error) {
@@ -151,13 +154,17 @@ func brokerConfigs(ctx context.Context, client *kadm.Client) (any, error) {
 		return nil, err
 	}
 	configs, err := client.DescribeBrokerConfigs(ctx, found.NodeIDs()...)
-	return changed(configs, kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig,
-		kmsg.ConfigSourceStaticBrokerConfig), err
+	sources := []kmsg.ConfigSource{
+		kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig,
+		kmsg.ConfigSourceStaticBrokerConfig,
+	}
+	isSet := func(config kadm.Config) bool { return slices.Contains(sources, config.Source) }
+	return changed(configs, isSet), err
 }
 
 // changed returns the configs that differ from their defaults, by the name of what has them. Values that the
 // cluster calls sensitive are left out even if it sends them.
-func changed(all kadm.ResourceConfigs, sources ...kmsg.ConfigSource) map[string]map[string]string {
+func changed(all kadm.ResourceConfigs, isSet func(kadm.Config) bool) map[string]map[string]string {
 	shown := make(map[string]map[string]string)
 	for _, resource := range all {
 		shown[resource.Name] = make(map[string]string)
@@ -166,7 +173,7 @@ func changed(all kadm.ResourceConfigs, sources ...kmsg.ConfigSource) map[string]
 			if one.Sensitive {
 				value = redact.Placeholder
 			}
-			if slices.Contains(sources, one.Source) {
+			if isSet(one) {
 				shown[resource.Name][one.Key] = value
 			}
 		}

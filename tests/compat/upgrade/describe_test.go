@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // description is what a cluster reports about everything that it stores, with one line for each thing. The files
@@ -120,8 +122,10 @@ func (d *description) addConfigsOf(ctx context.Context, kind kmsg.ConfigResource
 		// Like Kafka, a node reports the cluster's min.insync.replicas as dynamic though nobody has set it.
 		untouched := config.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig &&
 			config.Name == "min.insync.replicas"
+		isSet := slices.Contains(dynamic, config.Source) || kind == kmsg.ConfigResourceTypeTopic &&
+			kafkaconfig.IsStoredOnTopic(config.Name, kafkaconfig.Source(config.Source))
 		// A restore adds the gap before new schema ids, which resumeSchemas checks.
-		if slices.Contains(dynamic, config.Source) && !untouched && config.Name != "schema.registry.id.gaps" {
+		if isSet && !untouched && config.Name != "schema.registry.id.gaps" {
 			d.line("config of %q: %s=%s", name, config.Name, *config.Value)
 		}
 	}

@@ -49,6 +49,7 @@ type Definition struct {
 	NoDefault  bool // the default is null: the config is unset
 	Effect     Effect
 	Hidden     bool // described only where it is set
+	State      bool // topic configs: written by the product, and so never one of the topic's own
 	Dynamic    bool // broker configs: may be altered while the broker runs
 	Doc        string
 	Synonyms   []Synonym // topic configs: broker names, the one to prefer first; broker configs: other units

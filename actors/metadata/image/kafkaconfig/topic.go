@@ -27,6 +27,7 @@ const (
 	MaxMessageBytes        = "max.message.bytes"
 	MinCompactionLag       = "min.compaction.lag.ms"
 	MinInsyncReplicas      = "min.insync.replicas"
+	ProtectionKept         = "internal.protection.kept"
 	RemoteBackup           = "remote.backup.enable"
 	RemoteCopyDisable      = "remote.log.copy.disable"
 	RemoteDeleteOnDisable  = "remote.log.delete.on.disable"
@@ -232,7 +233,7 @@ var Topic = newTable(append([]Definition{
 		Doc: "Whether tiered storage may be switched off, which deletes the records that are there alone.",
 	},
 	{
-		Name: RemoteRestored, Type: String, NoDefault: true, Hidden: true,
+		Name: RemoteRestored, Type: String, NoDefault: true, Hidden: true, State: true,
 		Doc: "Backup that the topic was restored from. Its partitions begin with what the bucket has of them.",
 	},
 	{
@@ -244,6 +245,10 @@ var Topic = newTable(append([]Definition{
 		Doc: "Whether the controller refuses to delete the topic. Its records still expire.",
 	},
 	{
+		Name: ProtectionKept, Type: Boolean, NoDefault: true, Hidden: true, State: true,
+		Doc: "Says that deletion.protection has stayed when a request replaced all configs. It is not described.",
+	},
+	{
 		Name: LeaderRacks, Type: List, NoDefault: true, Hidden: true, Synonyms: []Synonym{{Name: LeaderRacks}},
 		Doc: "Racks in which the partitions have their leaders while a replica there is healthy; empty for any.",
 	},
@@ -252,11 +257,11 @@ var Topic = newTable(append([]Definition{
 		Doc: "Makes the schema registry accept that its topic has lost records. Its problem names the value.",
 	},
 	{
-		Name: image.CopyConfig, Type: String, NoDefault: true, Hidden: true,
+		Name: image.CopyConfig, Type: String, NoDefault: true, Hidden: true, State: true,
 		Doc: "State of a topic that an import or a mirror fills, or that a standby cluster has made read-only.",
 	},
 	{
-		Name: RestorePending, Type: String, NoDefault: true, Hidden: true,
+		Name: RestorePending, Type: String, NoDefault: true, Hidden: true, State: true,
 		Doc: "Backup from which the records of the topic are being restored. Clients cannot use it meanwhile.",
 	},
 	{

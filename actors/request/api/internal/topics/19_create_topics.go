@@ -127,17 +127,11 @@ func (t *topicCreation) describe(answer *kmsg.CreateTopicsResponseTopic, i *imag
 	}
 	answer.NumPartitions = int32(len(topic.Partitions))
 	answer.ReplicationFactor = int16(len(topic.Partitions[0].Replicas))
-	layers := t.Env.Layers(i, topic)
-	for _, definition := range kafkaconfig.Topic.All() {
-		entry := layers.ResolveTopic(definition)
-		if definition.Hidden && entry.Unset {
-			continue
-		}
-		one := kmsg.NewCreateTopicsResponseTopicConfig()
-		one.Name, one.Value = definition.Name, valueOf(entry)
-		one.Source = int8(entry.Source)
-		one.IsSensitive = definition.Sensitive()
-		answer.Configs = append(answer.Configs, one)
+	for _, entry := range t.Env.Layers(i, topic).DescribeTopic() {
+		config := kmsg.NewCreateTopicsResponseTopicConfig()
+		config.Name, config.Value, config.Source = entry.Definition.Name, valueOf(entry), int8(entry.Source)
+		config.ReadOnly, config.IsSensitive = entry.Definition.State, entry.Definition.Sensitive()
+		answer.Configs = append(answer.Configs, config)
 	}
 }
 

@@ -95,16 +95,13 @@ func (d configDescriber) topic(name string, asked []string) ([]describedEntry, e
 	if topic == nil {
 		return nil, &protocol.Error{Code: protocol.UnknownTopicOrPartition}
 	}
-	layers := d.env.Layers(d.image, topic)
+	// A promoted topic is an ordinary one for tools that copy or compare configs.
 	showsCopy := !topic.Copy.Is(image.Promoted) || slices.Contains(asked, image.CopyConfig)
 	var entries []describedEntry
-	for _, definition := range kafkaconfig.Topic.All() {
-		entry := layers.ResolveTopic(definition)
-		// A promoted topic is an ordinary one for tools that copy or compare configs.
-		if definition.Hidden && entry.Unset || definition.Name == image.CopyConfig && !showsCopy {
-			continue
+	for _, entry := range d.env.Layers(d.image, topic).DescribeTopic() {
+		if entry.Definition.Name != image.CopyConfig || showsCopy {
+			entries = append(entries, describedEntry{entry, entry.Definition.State})
 		}
-		entries = append(entries, describedEntry{entry, false})
 	}
 	return entries, nil
 }
