@@ -12,7 +12,7 @@ import (
 //
 //	1    prefixes (KIP-290)
 //	2    flexible
-//	3    resources of type USER (KIP-48)
+//	3    resources of type USER (KIP-373); earlier versions list them only if the filter names that type
 //
 // It returns ACLs, not permissions: implied ones are not listed. With an acl.Tag it lists members of groups
 // or explains a decision instead.
@@ -39,8 +39,10 @@ func listACLs(env *request.Env, body *kmsg.DescribeACLsRequest, response *kmsg.D
 	if err := notEnforced(env, filter.Check()); err != nil {
 		return err
 	}
-	for one := range env.Image().ACLs().Matching(filter) {
-		appendACL(response, one)
+	for binding := range env.Image().ACLs().Matching(filter) {
+		if canDecode(body.Version, filter, binding) {
+			appendACL(response, binding)
+		}
 	}
 	return nil
 }

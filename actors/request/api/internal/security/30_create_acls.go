@@ -15,7 +15,7 @@ import (
 //
 //	1    prefixes (KIP-290)
 //	2    flexible
-//	3    resources of type USER (KIP-48)
+//	3    resources of type USER (KIP-373)
 //
 // Each ACL is validated on its own, and the valid ones are created together. With acl.MembersTag it changes
 // members of groups instead.

@@ -17,7 +17,7 @@ import (
 //
 //	1    prefixes (KIP-290)
 //	2    flexible
-//	3    resources of type USER (KIP-48)
+//	3    resources of type USER (KIP-373); earlier versions delete them too, but see canDecode
 //
 // All valid filters are applied together. Each is answered with all ACLs that it matches, even if another one
 // matches them too.
@@ -25,7 +25,7 @@ func DeleteACLs(env *request.Env, client request.Client, r *protocol.Request) ca
 	body := r.Body.(*kmsg.DeleteACLsRequest)
 	count := len(body.Filters)
 	task := &aclDeletion{filters: make([]acl.Filter, count), refused: make([]error, count)}
-	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	task.Env, task.Timeout, task.version = env, env.Settings.RequestTimeout, body.Version
 	denied := checkACLChange(env, client, count)
 	var valid []acl.Filter
 	for i, f := range body.Filters {
@@ -47,6 +47,7 @@ func DeleteACLs(env *request.Env, client request.Client, r *protocol.Request) ca
 // aclDeletion is the task of a DeleteACLs request. Its one item has all valid filters.
 type aclDeletion struct {
 	common.ChangeTask
+	version int16
 	filters []acl.Filter
 	refused []error // by filter
 }
@@ -67,18 +68,22 @@ func (a *aclDeletion) Response() kmsg.Response {
 		one := kmsg.NewDeleteACLsResponseResult()
 		one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
 		if err == nil {
-			one.MatchingACLs = matching(removed, a.filters[i])
+			one.MatchingACLs = a.matching(removed, a.filters[i])
 		}
 		response.Results = append(response.Results, one)
 	}
 	return response
 }
 
-// matching returns the ACLs that a filter picks.
-func matching(removed acl.Set, filter acl.Filter) []kmsg.DeleteACLsResponseResultMatchingACL {
+// matching returns the ACLs that a filter picks, as far as the client can decode them.
+func (a *aclDeletion) matching(removed acl.Set, filter acl.Filter,
+) []kmsg.DeleteACLsResponseResultMatchingACL {
 	progress.Advance()
 	var found []kmsg.DeleteACLsResponseResultMatchingACL
 	for one := range removed.Matching(filter) {
+		if !canDecode(a.version, filter, one) {
+			continue
+		}
 		answer := kmsg.NewDeleteACLsResponseResultMatchingACL()
 		answer.ResourceType, answer.ResourceName, answer.ResourcePatternType = one.Type, one.Name, one.Kind
 		answer.Principal, answer.Host = one.Principal, one.Host
