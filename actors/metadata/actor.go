@@ -84,6 +84,8 @@ type Actor struct {
 	linked          raftactor.SetPeers // the peer list last sent to the links
 	asked           int32              // the member last used in place of an unknown leader
 	quorums         kit.Pending[uint64, quorumCaller]
+	versionWaits    map[uint64]*versionWait // by token
+	versionCalls    []versionCall
 	sweeping        bool      // the sweep timer is running
 	retrying        bool      // the flush timer is running
 	timer           kit.Timer // goes off at the earliest deadline
@@ -141,9 +143,10 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 			joins:      len(options.Join) > 0,
 			listening:  len(options.Configured) == 1,
 		},
-		search:    search{reasons: make(map[string]string)},
-		differing: make(map[int32]bool),
-		removals:  make(removals),
+		search:       search{reasons: make(map[string]string)},
+		differing:    make(map[int32]bool),
+		removals:     make(removals),
+		versionWaits: make(map[uint64]*versionWait),
 	}
 }
 
@@ -181,6 +184,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case Submit:
 		a.onSubmit(c, m)
+	case AwaitPeers:
+		a.onAwaitPeers(c, m)
 	case AllocateProducerID:
 		a.onAllocate(c, m)
 	case Subscribe:
@@ -245,6 +250,8 @@ func (a *Actor) receiveTimer(c *kit.Context) {
 		a.onResync(c)
 	case tick:
 		a.onTick(c)
+	case versionWaitExpired:
+		a.endVersionWait(m.token)
 	case peerWaitExpired:
 		a.onPeerWaitExpired(c)
 	case listenExpired:

@@ -13,16 +13,16 @@
 //	mailbox   one by one
 //	blocks    on disk, for one small file: when the node hears of a cluster, bootstraps or joins one, and
 //	          before it starts the metadata log; and when the addresses of the nodes change
-//	receives  Submit, Subscribe, AllocateProducerID, Announce, DescribeQuorum, Bootstrap,
+//	receives  Submit, AwaitPeers, Subscribe, AllocateProducerID, Announce, DescribeQuorum, Bootstrap,
 //	          DiskReplacementChecked; raftactor.Started, raftactor.Described, raftactor.Offline;
 //	          group.Proposed, group.LeaderChanged, group.CaughtUp, group.MembersDescribed,
 //	          group.ReplicaDescribed; link.Up, link.Down, link.Greeted, link.Refused, link.Noticed,
 //	          link.Incoming, link.Returned; applied, tick, flush, sweep, rejoin, checkRegistration,
 //	          logWaitReason, leave, peerWaitExpired, recount, Discovered, discover, listenExpired, resync.Tick;
-//	          raftactor.Online
+//	          versionWaitExpired; raftactor.Online
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
 //	          group.Want, group.DescribeMembers, group.DescribeReplica; link.Call, link.Notice, link.Answer;
-//	          Submitted, ImageChanged, ProducerIDAllocated, QuorumDescribed, BootstrapAccepted,
+//	          Submitted, PeersAwaited, ImageChanged, ProducerIDAllocated, QuorumDescribed, BootstrapAccepted,
 //	          CheckDiskReplacement, ControllerChanged, DrainRequested; raftactor.Offline, raftactor.Online
 //	          and Removed to its parent
 //
@@ -73,7 +73,8 @@
 //	  │<── Submitted│
 //
 // The applier sends applied before Proposed. So a caller that gets Submitted finds the change in the image,
-// and any message that it then sends to a subscriber arrives after the ImageChanged.
+// and any message that it then sends to a subscriber arrives after the ImageChanged. With AwaitPeers, the
+// caller then waits until the images of the other nodes have the change too: see await_peers.go.
 //
 // # Snapshots
 //

@@ -120,7 +120,9 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 		a.onQuorumReturned(q, m)
 		return
 	}
-	a.answers.Drain(c, a.onForwardReturned)
+	if !a.maybeCountPeer(m) {
+		a.answers.Drain(c, a.onForwardReturned)
+	}
 }
 
 func (a *Actor) onForwardReturned(c *kit.Context, m link.Returned) {
@@ -191,6 +193,10 @@ func (a *Actor) settleApplied(c *kit.Context) {
 // onIncoming handles a request that another node has forwarded. If this node can neither propose nor
 // forward it, the response makes the sender retry.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
+	if isVersionCall(m) {
+		a.onVersionCall(m)
+		return
+	}
 	question, ok := forwardMethod.Accept(m)
 	if !ok {
 		return

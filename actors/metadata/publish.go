@@ -49,6 +49,7 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 		subscriber.Tell(changed)
 	}
 	a.settleApplied(c)
+	a.answerVersionCalls()
 	a.flush(c) // changes that waited for the first broker
 	a.broadcastStatus(c)
 	a.syncPeers(c)

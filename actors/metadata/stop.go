@@ -1,6 +1,9 @@
 package metadata
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -25,6 +28,14 @@ func (a *Actor) onStopping(c *kit.Context) {
 	for _, q := range a.quorums.Drain() {
 		if !isAnswered(failed, q.replyTo, q.token) {
 			q.answer(nil, a.image, errNotController)
+		}
+	}
+	for _, token := range slices.Sorted(maps.Keys(a.versionWaits)) {
+		a.endVersionWait(token)
+	}
+	for _, waiting := range a.versionCalls {
+		if !isAnswered(failed, waiting.call.ReplyTo, waiting.call.Token) {
+			waiting.call.Refuse(errImageBehind)
 		}
 	}
 	a.ids.stop(failed)

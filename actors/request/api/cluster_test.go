@@ -91,6 +91,8 @@ func (m metadataOf) Receive(c *kit.Context) {
 			m.image = plan.Next
 		}
 		q.ReplyTo.Tell(metadata.Submitted{Token: q.Token, Event: plan.Event, Err: err})
+	case metadata.AwaitPeers:
+		q.ReplyTo.Tell(metadata.PeersAwaited{Token: q.Token})
 	case metadata.DescribeQuorum:
 		described := m.quorum
 		described.Token = q.Token

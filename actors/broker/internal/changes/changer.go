@@ -113,12 +113,15 @@ func (c *Changer) setAutomaticMoves(ctx context.Context, on bool) error {
 	return c.submit(ctx, controller.SetAutomaticMoves{On: on})
 }
 
-// submit sends a request to the controller, and returns once this node's metadata image has the result.
+// submit sends a request to the controller, and returns once the images of all healthy nodes have the result.
 func (c *Changer) submit(ctx context.Context, request any) error {
 	submitted, err := kit.Ask[metadata.Submitted](ctx, c.system, c.metadata, func(replyTo kit.Address) any {
 		return metadata.Submit{Request: request, ReplyTo: replyTo}
 	})
-	return cmp.Or(err, submitted.Err)
+	if err = cmp.Or(err, submitted.Err); err == nil {
+		metadata.WaitForPeers(ctx, c.metadata)
+	}
+	return err
 }
 
 // Plan returns the controller's report, with the moves that are held because automatic moves are off.

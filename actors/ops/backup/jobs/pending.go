@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
@@ -89,7 +90,11 @@ func (r *restore) openTopics(ctx context.Context) error {
 			}})
 		}
 	}
-	return r.apply(ctx, "opening topics to clients", changes)
+	if err := r.apply(ctx, "opening topics to clients", changes); err != nil {
+		return err
+	}
+	metadata.WaitForPeers(ctx, r.Env.Metadata) // This was the last change of the metadata.
+	return nil
 }
 
 // loads reports whether the restore copies records into the topic.

@@ -100,10 +100,10 @@ func (a *Actor) onStarted(c *kit.Context) {
 	switch request := a.options.Request.(type) {
 	case api.Add:
 		work := &addition{Actor: a, request: request}
-		step, response = work.run, &work.plan
+		step, response = steps.InOrder(work.run, a.local.AwaitPeers), &work.plan
 	case api.Change:
 		work := &change{Actor: a, request: request}
-		step, response = work.run, &work.changed
+		step, response = steps.InOrder(work.run, a.local.AwaitPeers), &work.changed
 	case api.Read:
 		work := &reading{Actor: a, request: request}
 		step, response = work.run, &work.records

@@ -10,7 +10,7 @@
 //	mailbox   one by one
 //	blocks    for the offer of a truncation, while compaction records its progress
 //	receives  kafkaclient.Continuation
-//	sends     metadata.Submit, interbroker.Ask, link.Call; the response to Options.Respond
+//	sends     metadata.Submit, metadata.AwaitPeers, interbroker.Ask, link.Call; the response to Options.Respond
 //
 // A call of link.ServiceMirrors is a Call as JSON, and is answered with an Answer as JSON.
 //

@@ -40,6 +40,13 @@ func (l Local) Submit(change any) steps.Step {
 	}
 }
 
+// AwaitPeers is the step after which all healthy nodes have the changes that this node has. It never fails.
+func (l Local) AwaitPeers(c *kit.Context, done steps.Done) {
+	steps.Ask(c, metadata.AwaitTimeout+replyMargin, func(replyTo kit.Address) {
+		l.Metadata.Tell(metadata.AwaitPeers{ReplyTo: replyTo})
+	}, func(c *kit.Context, _ metadata.PeersAwaited, _ error) { done(c, nil) })
+}
+
 // CatchUp is the step after which the image of this node has every change that was complete before it.
 func (l Local) CatchUp(c *kit.Context, done steps.Done) {
 	l.Submit(controller.AlterConfig{AllBrokers: true})(c, done)

@@ -41,18 +41,18 @@ func RejectedChange(name string, code protocol.Code, message string) Change {
 	return Change{Name: name, Err: &protocol.Error{Code: code, Message: message}, Done: true}
 }
 
-// ChangeTask is the task of a request that changes metadata. It submits all items at once and, if the request
-// creates partitions, waits until those have leaders, so that a client can use them.
+// ChangeTask is the task of a request that changes metadata. It submits all items at once. Then it waits
+// until the other nodes have the changes and new partitions have leaders, so that a client can use any node.
 //
 //	submitting    the actor "metadata" has not replied for all items
-//	electing      all replies are in; the new partitions have no leaders yet
+//	awaiting      all replies are in; other nodes lack the changes, or new partitions lack leaders
 //	done
 type ChangeTask struct {
-	Env      *request.Env
-	Timeout  time.Duration
-	Items    []Change
-	byToken  map[uint64]int // index into items
-	electing bool
+	Env     *request.Env
+	Timeout time.Duration
+	Items   []Change
+	byToken map[uint64]int // index into items
+	changed bool           // An item has succeeded since Start, and the wait for its effects has not begun.
 }
 
 // Start implements call.Task.
@@ -79,15 +79,36 @@ func (c *ChangeTask) Answer(q *call.Questions, reply any) {
 	if submitted, is := reply.(metadata.Submitted); is {
 		item := &c.Items[c.byToken[submitted.Token]]
 		item.Event, item.Err, item.Done = submitted.Event, submitted.Err, true
+		c.changed = c.changed || submitted.Err == nil && !onlyValidates(item.Request)
 	}
-	if q.Open() == 0 && !c.electing {
+	if q.Open() == 0 && c.changed {
+		c.changed = false
+		q.Ask(c.Env.Metadata, func(replyTo kit.Address, token uint64) any {
+			return metadata.AwaitPeers{ReplyTo: replyTo, Token: token}
+		})
 		c.awaitLeaders(q)
 	}
 }
 
+// onlyValidates reports whether a request to the controller is a dry run.
+func onlyValidates(change any) bool {
+	switch r := change.(type) {
+	case controller.CreateTopic:
+		return r.ValidateOnly
+	case controller.CreatePartitions:
+		return r.ValidateOnly
+	case controller.AlterConfig:
+		return r.ValidateOnly
+	case controller.AlterQuota:
+		return r.ValidateOnly
+	case controller.UpdateFeatures:
+		return r.ValidateOnly
+	}
+	return false
+}
+
 // awaitLeaders asks the replica manager to reply when all new partitions have leaders.
 func (c *ChangeTask) awaitLeaders(q *call.Questions) {
-	c.electing = true
 	var created []image.TopicID
 	var last wal.GroupID
 	for i := range c.Items {
