@@ -59,6 +59,7 @@ type commandLine struct {
 	LogLevel *string `short:"l" name:"log-level" placeholder:"LEVEL" help:"trace, debug, info, warn or error (default info)."`
 
 	PrintVersion kong.VersionFlag `short:"V" name:"version" help:"Print the version and build of this program."`
+	FullHelp     fullHelpFlag     `name:"help-all" hidden:"" help:"Print the help with every subcommand."`
 
 	Start startCommand   `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
 	Topic topics.Command `cmd:"" help:"List, show, create, change and delete topics."`

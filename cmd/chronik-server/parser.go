@@ -29,6 +29,7 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 		kong.Description("A Kafka-compatible broker. "+
 			"Settings come from a file, CHRONIK_* variables and flags, in rising precedence."),
 		kong.Vars{"version": fmt.Sprint(admin.ReadBuild())},
+		kong.Help(printHelp),
 		whereGroup,
 		kong.IgnoreFields(`^Scrub\.Config$`), // See storageCommand.
 	)...)

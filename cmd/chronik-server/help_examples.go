@@ -1,0 +1,99 @@
+package main
+
+// examples has the command lines that end the help of a command, by its path. Every group needs some.
+var examples = map[string][]string{
+	"": {
+		"start --bind 127.0.0.1",
+		"topic create orders --partitions 3",
+		"read orders --last 10 --follow",
+	},
+	"start": {
+		"start --bind 127.0.0.1 --registry",
+		"start --config /etc/chronik/chronik.toml",
+	},
+	"config": {
+		"config check chronik.toml --production",
+		"config set log.retention_time 30d",
+		"config from-kafka server.properties",
+	},
+	"topic": {
+		"topic create orders --partitions 3 retention.ms=2w",
+		"topic set 'orders-*' retention.ms=30d",
+		"topic trim orders --before 30d --dry-run",
+	},
+	"read": {"read orders --last 10 --follow", "read orders --from 2h --to 1h --json"},
+	"write": {
+		"write orders --key-separator :",
+		"write customers customers.csv --csv --key-column id",
+	},
+	"schema": {
+		"schema add orders-value order.avsc",
+		"schema check orders-value order-v2.avsc",
+		"schema compatibility orders-value --set BACKWARD_TRANSITIVE",
+	},
+	"group": {
+		"group list",
+		"group show billing",
+		"group seek billing --to 2h --topic orders",
+	},
+	"transaction": {
+		"transaction list",
+		"transaction show job-7",
+		"transaction abort job-7",
+	},
+	"client": {"client list --node 2", "client kill --of ann"},
+	"user": {
+		"user set ann",
+		"user set billing --new-password-file billing.password",
+		"user delete ann",
+	},
+	"acl": {
+		"acl allow ann read orders --group billing",
+		"acl deny '*' write orders --host 10.8.0.0/16",
+		"acl explain ann read orders",
+	},
+	"role": {
+		"role add payments ann bob",
+		"acl allow Group:payments read 'orders-*' --group billing",
+	},
+	"quota": {"quota set user=ann --write 10MB", "quota delete user=ann"},
+	"cluster": {
+		"cluster status",
+		"cluster maintenance on 2",
+		"cluster add-node 4 --raft node-4.example:5001",
+	},
+	"disk": {"disk list", "disk drain 1 /mnt/disk2", "disk move 1 clicks-0 /mnt/disk3"},
+	"storage": {
+		"storage scrub --wait",
+		"storage verify --config /etc/chronik/chronik.toml",
+	},
+	"kubernetes": {
+		"kubernetes zone data/.zone --label topology.kubernetes.io/zone",
+		"kubernetes scale 5",
+	},
+	"backup": {"backup list", "backup verify"},
+	"restore": {
+		"restore --from /mnt/backups/production --dry-run",
+		"restore --topic orders --as orders-before",
+	},
+	"mirror": {
+		"mirror add east --from node-1.example:9092",
+		"mirror status",
+		"mirror promote east --dry-run",
+	},
+	"import": {"import --from old.example:9092 --server new.example:9092"},
+	"debug":  {"debug bundle --config /etc/chronik/chronik.toml"},
+	"fault": {
+		"fault add 'broker/raft/group-*/applier' --do stall --for 5s",
+		"fault request add drop-response Produce --topic orders",
+		"fault list",
+	},
+	"fault request": {
+		"fault request add drop-response Produce --name lost-ack",
+		"fault request check lost-ack",
+	},
+	"profile": {
+		"profile add production -s a.example:9094 -u ann --ca ca.pem",
+		"profile use production",
+	},
+}
