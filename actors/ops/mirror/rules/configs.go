@@ -122,5 +122,22 @@ func (d Destination) Wanted(source Configs) map[string]string {
 	if least, err := strconv.Atoi(wanted[kafkaconfig.MinInsyncReplicas]); err == nil && least > d.Replicas {
 		wanted[kafkaconfig.MinInsyncReplicas] = strconv.Itoa(d.Replicas)
 	}
+	maps.DeleteFunc(wanted, func(key, value string) bool {
+		_, isOwn := source.Own[key]
+		return !isOwn && d.inherits(key, value)
+	})
 	return wanted
+}
+
+// inherits reports whether the topic has a value without a config of its own. Tools that compare configs
+// with a declaration then find the same in the copy as in its source.
+func (d Destination) inherits(key, value string) bool {
+	if key == kafkaconfig.MinInsyncReplicas && d.Replicas == 2 { // Such a topic may get less than the default.
+		return false
+	}
+	byDefault, known := d.Defaults[key]
+	own, isSet := d.Own[key]
+	copied, isCopied := d.Copied[key]
+	isReplacedCopy := isCopied && own == copied && own != value // It is removed; an unchanged one stays.
+	return known && byDefault == value && (!isSet || isReplacedCopy)
 }

@@ -24,7 +24,7 @@ func wantedConfigs(local site.Local, source *site.Topic, topic *image.Topic, rep
 	layers := local.Layers(local.Image(), nil)
 	destination := rules.Destination{Defaults: map[string]string{}, Replicas: replicas}
 	for key := range source.Configs.Effective {
-		if rules.DecidesRecords(key) {
+		if kafkaconfig.Topic.Lookup(key) != nil {
 			destination.Defaults[key] = layers.TopicValue(key)
 		}
 	}
