@@ -59,7 +59,7 @@ var examples = map[string][]string{
 	"quota": {"quota set user=ann --write 10MB", "quota delete user=ann"},
 	"cluster": {
 		"cluster status",
-		"cluster maintenance on 2",
+		"cluster events --since 12h",
 		"cluster add-node 4 --raft node-4.example:5001",
 	},
 	"disk": {"disk list", "disk drain 1 /mnt/disk2", "disk move 1 clicks-0 /mnt/disk3"},

@@ -124,7 +124,8 @@ func (d Destination) Wanted(source Configs) map[string]string {
 	}
 	maps.DeleteFunc(wanted, func(key, value string) bool {
 		_, isOwn := source.Own[key]
-		return !isOwn && d.inherits(key, value)
+		// A config that decides about records is set, so that a later change of the default deletes none.
+		return !isOwn && !DecidesRecords(key) && d.inherits(key, value)
 	})
 	return wanted
 }

@@ -37,18 +37,18 @@ func TestConfigsAreChosenByValueAndStayInTheirCluster(t *testing.T) {
 	checkPrinted(t, here.Wanted(source), "map[min.insync.replicas:2 retention.ms:-1]")
 }
 
-func TestAnInheritedConfigIsSetOnlyIfTheCopyWouldGetAnotherValue(t *testing.T) {
+func TestAnInheritedConfigIsSetOnlyIfItDiffersOrDecidesAboutRecords(t *testing.T) {
 	source := ConfigsOf(append(describedAs(kmsg.ConfigSourceDynamicTopicConfig, "segment.ms=5"),
-		describedAs(kmsg.ConfigSourceStaticBrokerConfig, "retention.ms=5 retention.bytes=5 min.insync.replicas=2")...))
+		describedAs(kmsg.ConfigSourceStaticBrokerConfig, "segment.bytes=5 retention.bytes=5 min.insync.replicas=2")...))
 	here := Destination{Replicas: 3, Defaults: map[string]string{
-		"segment.ms": "5", "retention.ms": "5", "retention.bytes": "6", "min.insync.replicas": "2",
+		"segment.ms": "5", "segment.bytes": "5", "retention.bytes": "5", "min.insync.replicas": "2",
 	}}
 	checkPrinted(t, here.Wanted(source), "map[retention.bytes:5 segment.ms:5]")
 	here.Replicas = 2
 	checkPrinted(t, here.Wanted(source)["min.insync.replicas"], "2")
 	for _, c := range []struct{ own, copied, want string }{{"5", "5", "5"}, {"4", "4", ""}, {"4", "3", "5"}} {
-		here.Own, here.Copied = map[string]string{"retention.ms": c.own}, map[string]string{"retention.ms": c.copied}
-		checkPrinted(t, here.Wanted(source)["retention.ms"], c.want)
+		here.Own, here.Copied = map[string]string{"segment.bytes": c.own}, map[string]string{"segment.bytes": c.copied}
+		checkPrinted(t, here.Wanted(source)["segment.bytes"], c.want)
 	}
 }
 
