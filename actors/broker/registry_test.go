@@ -42,6 +42,7 @@ func TestRegistryCreatesItsTopicWithTheFirstWrite(t *testing.T) {
 		}
 		large := sr.Schema{Schema: `{"type":"record","name":"b","fields":[],"doc":"` + strings.Repeat(`\"`, 500_000) + `"}`}
 		c.succeed(c.nodes[2].api.RegisterSchema(c.ctx, "b", large, -1, -1))
+		c.setConfigs("deletion.protection=false")
 		c.setConfigs("max.message.bytes=1000")
 		c.restart()
 		if _, err := c.nodes[0].api.RegisterSchema(c.ctx, "again", large, -1, -1); err == nil || !strings.Contains(err.Error(), "max.message.bytes") {
@@ -245,6 +246,7 @@ func TestRegistryRefusesWritesUntilItsTopicIsRepaired(t *testing.T) {
 		n := c.nodes[0]
 		c.register(n, "a", 1)
 
+		c.setConfigs("deletion.protection=false")
 		c.setConfigs("cleanup.policy=compact,delete")
 		c.wantProblem("cleanup.policy=compact")
 		c.register(n, "a", 1) // It is registered already, so nothing is written.
@@ -277,6 +279,7 @@ func TestRegistryRemembersThatItsTopicWasDeleted(t *testing.T) {
 	testRegistry(t, 1, nil, func(c *registryCluster) {
 		for i, name := range []string{"a", "b", "c"} {
 			c.register(c.nodes[0], name, 1+i*100_000)
+			c.setConfigs("deletion.protection=false")
 			c.succeed(c.admin.DeleteTopic(c.ctx, registry.Topic))
 			c.wantProblem("was deleted")
 			c.restart()
@@ -294,6 +297,7 @@ func TestRegistryLeavesAGapAboveImportedIDsThatItHasLost(t *testing.T) {
 		c.produce(registryRecord("a", 700_000_000))
 		c.wantSubjects(c.nodes[0], "a")
 		time.Sleep(time.Second)
+		c.setConfigs("deletion.protection=false")
 		c.succeed(c.admin.DeleteTopic(c.ctx, registry.Topic))
 		c.createTopic(1)
 		c.acceptLoss(c.wantProblem("was replaced"))

@@ -22,6 +22,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -124,6 +125,9 @@ func newResources(system *kit.System, options Options, fail func(error)) *resour
 }
 
 func (r *resources) child(name string) kit.Address { return r.root.Child(name) }
+
+// isOn reports whether the cluster has a feature that uses a system topic. Any goroutine may call it.
+func (r *resources) isOn(feature systemtopics.Feature) bool { return r.policy.State().IsOn(feature) }
 
 // links returns peers as an interface, which is nil on a standalone node.
 func (r *resources) links() link.Links {
@@ -303,6 +307,7 @@ func (r *resources) env() *request.Env {
 		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}
 	request.RecordActivity(env)
+	request.SetFeatures(env, r.isOn)
 	request.FollowHandover(env)
 	request.SetMirrors(env, r.child(nameMirrors))
 	request.SetMoves(env, r.report.Moves)

@@ -120,6 +120,7 @@ func (r *resources) metadataSpec() (kit.Spec, error) {
 		Identity:  r.storage.Dir,
 
 		AdmitReplicas: r.report.AdmitReplicas,
+		IsOn:          r.isOn,
 	}
 	if r.storage.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
 		if options.First, err = firstUser(&settings.Access); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/raftactor"
@@ -51,6 +52,7 @@ type Options struct {
 	Health      *health.Monitor // may be nil
 
 	AdmitReplicas func(node int32, held, wanted int) error // see controller.Cluster
+	IsOn          func(systemtopics.Feature) bool          // see controller.Cluster
 }
 
 // Actor keeps the metadata. See the package comment for its card.
@@ -107,7 +109,7 @@ func Spec(options Options) (kit.Spec, error) {
 	if options.Peers != nil {
 		cluster = clusterOf(options.NodeID, options.Peers, options.Health)
 	}
-	cluster.AdmitReplicas = options.AdmitReplicas
+	cluster.AdmitReplicas, cluster.IsOn = options.AdmitReplicas, options.IsOn
 	planner = planner.In(cluster)
 	if len(options.Configured) == 0 {
 		options.Configured = []int32{options.NodeID}

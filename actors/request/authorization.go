@@ -102,7 +102,7 @@ func (e *Env) May(c Client, operation acl.Operation, on acl.Resource) bool {
 }
 
 // MayThroughCluster reports whether client c may create or delete a topic because it has that operation on
-// the cluster. Like an ACL for all topics, that alone is not enough for acl.TrustedTopics.
+// the cluster. Like an ACL for all topics, that alone is not enough for a system topic.
 func (e *Env) MayThroughCluster(c Client, operation acl.Operation, topic string) bool {
 	return e.May(c, operation, acl.Cluster) &&
 		(!acl.ChangesTrustedTopic(operation, acl.Topic(topic)) || e.May(c, acl.Alter, acl.Cluster))

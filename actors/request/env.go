@@ -9,9 +9,11 @@ import (
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/actors/quota"
@@ -74,6 +76,7 @@ type Env struct {
 	moves    *mover.Table
 	mirrors  kit.Address
 	handover *handover
+	isOn     func(systemtopics.Feature) bool
 }
 
 // RecordActivity makes the handlers that use env record what consumers do. Call it before env is shared.
@@ -81,6 +84,14 @@ func RecordActivity(env *Env) { env.activity = new(activity.Table) }
 
 // Activity returns what consumers do on this node, or nil if that is not recorded.
 func Activity(env *Env) *activity.Table { return env.activity }
+
+// SetFeatures tells the handlers that use env which features are on. Call it before env is shared.
+func SetFeatures(env *Env, isOn func(systemtopics.Feature) bool) { env.isOn = isOn }
+
+// GuardOf is controller.GuardOf for the features of SetFeatures.
+func GuardOf(env *Env, i *image.Image, topic *image.Topic) *systemtopics.Topic {
+	return controller.GuardOf(i, topic, env.isOn)
+}
 
 // SetMoves tells the handlers that use env the shards of the node, and the moves between them. Call it before
 // env is shared.

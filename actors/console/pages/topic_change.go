@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/adminclient/topics"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -88,7 +89,8 @@ func planDeletion(v *pageRequest) (*plan, error) {
 func (v *pageRequest) whyUndeletable(name string) string {
 	i := v.host.Env.Image()
 	if topic := i.Topic(name); topic != nil {
-		if err := controller.CheckDeletable(v.host.Env.Layers(i, nil), topic); err != nil {
+		guard := request.GuardOf(v.host.Env, i, topic)
+		if err := controller.CheckDeletable(v.host.Env.Layers(i, nil), topic, guard); err != nil {
 			return *protocol.MessageOf(err)
 		}
 	}

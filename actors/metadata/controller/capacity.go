@@ -3,15 +3,13 @@ package controller
 import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
 // isExemptFromCapacity reports whether a topic is restored from a backup, or belongs to the cluster itself.
 // Stored data needs such topics, as it needs repairs, so the capacity of the brokers does not refuse them.
-func isExemptFromCapacity(r CreateTopic) bool {
-	return !r.ID.IsZero() || image.IsInternal(r.Name) ||
-		r.Name == image.SchemasTopic || r.Name == image.ImportTopic
-}
+func isExemptFromCapacity(r CreateTopic) bool { return !r.ID.IsZero() || systemtopics.Has(r.Name) }
 
 // continuesRestore reports whether CreatePartitions belongs to a restore, which is exempt from the capacity.
 func continuesRestore(tail *image.Image, r CreatePartitions) bool {

@@ -30,8 +30,13 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	case resource.topic != nil:
 		keepRestoreState(resource.current, next, r.Changes)
 		keepProtection(resource.current, next, r)
+		guard := p.guardOf(tail, resource.topic)
+		keepGuardedConfigs(guard, resource.current, next, r)
 		if err = changeCopy(tail, resource.topic.Copy, next, wantedCopy(r.Changes)); err == nil {
 			err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
+		}
+		if err == nil && guard != nil {
+			err = checkGuardedConfigs(guard, p.layers(tail), resource.current, next)
 		}
 	case resource.group != "":
 		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail))

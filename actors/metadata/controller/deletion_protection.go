@@ -5,11 +5,13 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// CheckDeletable returns why a topic must not be deleted, or nil. layers are those of any broker.
-func CheckDeletable(layers kafkaconfig.Layers, topic *image.Topic) error {
+// CheckDeletable returns why a topic must not be deleted, or nil. layers are those of any broker, and
+// guard is the result of GuardOf.
+func CheckDeletable(layers kafkaconfig.Layers, topic *image.Topic, guard *systemtopics.Topic) error {
 	switch {
 	case isCoordinatorTopic(topic.Name):
 		return errUndeletable(topic.Name)
@@ -18,6 +20,8 @@ func CheckDeletable(layers kafkaconfig.Layers, topic *image.Topic) error {
 	case kafkaconfig.IsProtected(topic.Configs):
 		return refuse(protocol.PolicyViolation, "Topic %s is protected against deletion. Set its config %s to "+
 			"false first.", topic.Name, kafkaconfig.DeletionProtection)
+	case guard != nil && !guard.Disposable:
+		return errGuarded(guard, "it cannot be deleted")
 	}
 	return nil
 }

@@ -44,6 +44,8 @@
 // unclean_recovery.go validates it. The controller neither elects partition leaders nor shrinks the ISR; each
 // partition's Raft group does both.
 //
+// The system topics are guarded against deletion, more partitions and harmful configs: see GuardOf.
+//
 // Errors are *protocol.Error with the code and the message of Kafka's controller.
 //
 // The package is pure, except for its source of randomness and the callbacks in Cluster. It is imported by

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -18,9 +19,11 @@ import (
 //	deleted              nobody is left who could end the transactions that are open, and readers wait for ever
 //	not only compacted   offsets that did not change for the retention time of the topic are gone
 //
-// Kafka's tools refuse the first two, its brokers nothing of this.
+// Kafka's tools refuse the first two, its brokers nothing of this. These three rules hold even if the guard
+// of the topic is lifted.
 func isCoordinatorTopic(topic string) bool {
-	return topic == image.OffsetsTopic || topic == image.TransactionsTopic
+	system := systemtopics.Lookup(topic)
+	return system != nil && system.Feature == systemtopics.Coordinators
 }
 
 func errUndeletable(topic string) error {
@@ -28,10 +31,13 @@ func errUndeletable(topic string) error {
 		"Topic %s is a kafka internal topic and is not allowed to be marked for deletion.", topic)
 }
 
-// errFixedPartitions is the error for adding partitions to a coordinator's topic. It must come after all
-// other checks of the count, because coordinators use CreatePartitions to find out whether the topic
-// exists.
-func errFixedPartitions(topic string) error {
+// errFixedPartitions is the error for adding partitions to a coordinator's topic, or to one with a guard. It
+// must come after all other checks of the count, because coordinators use CreatePartitions to find out
+// whether the topic exists.
+func errFixedPartitions(topic string, guard *systemtopics.Topic) error {
+	if !isCoordinatorTopic(topic) {
+		return errGuarded(guard, "it cannot get more partitions")
+	}
 	return refuse(protocol.InvalidTopicException,
 		"The number of partitions for the internal topic %s cannot be changed.", topic)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/protocol"
@@ -34,6 +35,8 @@ type Cluster struct {
 
 	// AdmitReplicas returns an error if a broker cannot go from held to wanted replicas.
 	AdmitReplicas func(broker int32, held, wanted int) error
+	// IsOn reports whether the settings of the cluster turn a feature on. If it is nil, none is.
+	IsOn func(systemtopics.Feature) bool
 }
 
 // NewPlanner returns the planner of a broker. static holds the settings of its configuration file under

@@ -126,7 +126,7 @@ func (p *Planner) deleteTopic(tail *image.Image, r DeleteTopic) (*metadatapb.Com
 	}
 	switch {
 	case topic != nil:
-		if err := CheckDeletable(p.layers(tail), topic); err != nil {
+		if err := CheckDeletable(p.layers(tail), topic, p.guardOf(tail, topic)); err != nil {
 			return nil, err
 		}
 		return &metadatapb.Command{Kind: &metadatapb.Command_DeleteTopic{DeleteTopic: &metadatapb.DeleteTopic{
@@ -143,7 +143,7 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 	if topic == nil {
 		return nil, refuse(protocol.UnknownTopicOrPartition, "This server does not host this topic-partition.")
 	}
-	current := int32(len(topic.Partitions))
+	current, guard := int32(len(topic.Partitions)), p.guardOf(tail, topic)
 	switch {
 	case (topic.Copy.Follows() || topic.Copy.InDrill()) && !r.Mirrored:
 		return nil, refuse(protocol.PolicyViolation, "Topic %s follows the mirror %s, and gets its partitions "+
@@ -156,8 +156,8 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 	case r.Count < current:
 		return nil, refuse(protocol.InvalidPartitions, "The topic %s currently has %d partition(s); "+
 			"%d would not be an increase.", topic.Name, current, r.Count)
-	case isCoordinatorTopic(topic.Name):
-		return nil, errFixedPartitions(topic.Name)
+	case guard != nil || isCoordinatorTopic(topic.Name):
+		return nil, errFixedPartitions(topic.Name, guard)
 	case r.Assigned && int64(len(r.Assignments)) != int64(r.Count)-int64(current):
 		return nil, refuse(protocol.InvalidReplicaAssignment, "Attempted to add %d additional partition(s), "+
 			"but only %d assignment(s) were specified.", r.Count-current, len(r.Assignments))

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -164,7 +165,7 @@ func IsHandedOver(i *Image) (redirects bool) {
 		switch {
 		case topic.Copy.Is(Sealed) && topic.Copy.Redirects:
 			redirects = true
-		case !topic.Internal() && !topic.Copy.Follows() && topic.Name != SchemasTopic && topic.Name != ImportTopic:
+		case !systemtopics.Has(topic.Name) && !topic.Copy.Follows():
 			return false
 		}
 	}

@@ -2,7 +2,7 @@ package image
 
 import "bytes"
 
-// guardMark ends the id of an ImportTopic that was created when all brokers guarded acl.TrustedTopics. The
+// guardMark ends the id of an ImportTopic that was created when all brokers guarded the system topics. The
 // mark is in the id because that is all that a client with rights on the topic could never choose.
 const guardMark = "guard1"
 

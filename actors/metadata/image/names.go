@@ -3,22 +3,24 @@ package image
 import (
 	"fmt"
 	"strings"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 )
 
 // The names of the internal topics.
 const (
-	OffsetsTopic      = "__consumer_offsets"
-	TransactionsTopic = "__transaction_state"
-	ShareStateTopic   = "__share_group_state"
-	AuditTopic        = "__chronik_audit"
+	OffsetsTopic      = systemtopics.Offsets
+	TransactionsTopic = systemtopics.Transactions
+	ShareStateTopic   = systemtopics.ShareState
+	AuditTopic        = systemtopics.Audit
 	// MetadataTopic is the name of Kafka's metadata log. It is not a topic here, and the name cannot be used.
 	MetadataTopic = "__cluster_metadata"
 )
 
 // The topics of the schema registry and of the import command. Clients do not see them as internal.
 const (
-	SchemasTopic = "_schemas"
-	ImportTopic  = "__chronik_import"
+	SchemasTopic = systemtopics.Schemas
+	ImportTopic  = systemtopics.Import
 )
 
 // maxTopicName is Kafka's bound on the length of a topic name: directory names add a partition number.
@@ -26,7 +28,8 @@ const maxTopicName = 249
 
 // IsInternal reports whether name is the name of an internal topic.
 func IsInternal(name string) bool {
-	return name == OffsetsTopic || name == TransactionsTopic || name == ShareStateTopic || name == AuditTopic
+	system := systemtopics.Lookup(name)
+	return system != nil && system.Internal
 }
 
 // InvalidTopicName returns why a name cannot be a topic's, in Kafka's words, or "" if it can.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 )
 
 // State is the policy as one node applies it. It is immutable.
@@ -105,6 +106,20 @@ func (s *State) RequiresLogin() bool {
 // HasLogins is config.Config.HasLogins for the cluster.
 func (s *State) HasLogins() bool {
 	return s.Config.HasLogins() || s.Config.OAuth.ClientID != "" || s.RequiresLogin()
+}
+
+// IsOn reports whether a feature that depends on settings is on. The schema registry is on if any node has
+// it.
+func (s *State) IsOn(feature systemtopics.Feature) bool {
+	switch feature {
+	case systemtopics.AuditLog:
+		return s.Config.Audit.Topic
+	case systemtopics.Registry:
+		return s.Policy.count(func(d Declaration) bool {
+			return !d.Partial && !slices.Contains(d.Exempt, RegistryPort)
+		}) > 0
+	}
+	return false
 }
 
 // Closed returns why AdminPort or RegistryPort must refuse its callers, or "" if it protects as much as that

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/records"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/schema/serde"
 )
@@ -140,7 +141,8 @@ func (d *decoder) decodeField(topic string, stored serde.Field) (field records.D
 
 // isCoordinatorTopic reports whether the records of a topic begin with a version that resembles a header.
 func isCoordinatorTopic(topic string) bool {
-	return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state"
+	return topic == systemtopics.Offsets || topic == systemtopics.Transactions ||
+		topic == systemtopics.ShareState
 }
 
 // subjectsOf returns the subjects under which the ids in a topic are looked up.

@@ -1,16 +1,14 @@
 package rights
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/actors/registry"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -39,16 +37,6 @@ func changingTopic(topic string) []kmsg.Request {
 	}
 }
 
-func TestEveryTopicOfTheProductIsTrusted(t *testing.T) {
-	want := []string{
-		image.OffsetsTopic, image.TransactionsTopic, image.ShareStateTopic, image.AuditTopic, image.ImportTopic,
-		registry.Topic,
-	}
-	if !slices.Equal(acl.TrustedTopics[:], want) {
-		t.Errorf("got %v, want %v", acl.TrustedTopics, want)
-	}
-}
-
 func TestRightsOnAllTopicsChangeNoTrustedTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, prefix := startNode(t), allowOn(acl.Topic("_"), kmsg.ACLOperationAll)
@@ -56,7 +44,8 @@ func TestRightsOnAllTopicsChangeNoTrustedTopic(t *testing.T) {
 		n.ruleFor(clientPrincipal, prefix, allowOn(acl.Topic("*"), kmsg.ACLOperationAll),
 			allowOn(acl.TransactionalID("*"), acl.Write),
 			allowOn(acl.Cluster, acl.Create), allowOn(acl.Cluster, acl.Delete))
-		for _, topic := range acl.TrustedTopics {
+		for _, system := range systemtopics.All {
+			topic := system.Name
 			expect := func(want protocol.Code, requests ...kmsg.Request) {
 				for _, r := range requests {
 					if got := codes(n.ask(r)); got != want.String() {

@@ -119,7 +119,9 @@ func TestRegistryGivesNoIDTwiceAfterARestoreOfItsTopic(t *testing.T) {
 	withRegistries(t, "compacted", func(source, _ *cluster, _ func() *cluster) {
 		admin := kadm.NewClient(source.client)
 		must(source.run(&backup.Backup{}, nil), source.register(3))
-		_, err := admin.DeleteTopic(source.ctx, "_schemas")
+		_, err := admin.AlterTopicConfigs(source.ctx, []kadm.AlterConfig{{Name: "deletion.protection", Value: new("false")}}, "_schemas")
+		must(err)
+		_, err = admin.DeleteTopic(source.ctx, "_schemas")
 		must(err, source.run(&backup.Restore{Topics: []string{"_schemas"}, Yes: true}, nil))
 		refusal := fmt.Sprint(source.register(4))
 		_, origin, _ := strings.Cut(refusal, "schema.registry.accept=")

@@ -1,27 +1,18 @@
 package acl
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 )
 
-// TrustedTopics are the topics whose records the product takes for its own. A change of such a topic bypasses
-// other permissions, so it needs an ACL with the topic's literal name, or else ALTER on the cluster beside
-// the usual permission. A client with ALTER on the cluster could create that ACL anyway.
-var TrustedTopics = [...]string{
-	"__consumer_offsets",
-	"__transaction_state",
-	"__share_group_state",
-	"__chronik_audit",
-	"__chronik_import",
-	"_schemas",
-}
-
-// ChangesTrustedTopic reports whether an operation on a resource changes one of TrustedTopics. Creating a
-// name that has dots for underscores counts, since the collision would keep the real topic from being
-// created.
+// ChangesTrustedTopic reports whether an operation on a resource changes a system topic, whose records the
+// product takes for its own. Such a change bypasses other permissions, so it needs an ACL with the topic's
+// literal name, or else ALTER on the cluster beside the usual permission. A client with ALTER on the cluster
+// could create that ACL anyway. Creating a name that has dots for underscores counts, since the collision
+// would keep the real topic from being created.
 func ChangesTrustedTopic(operation Operation, on Resource) bool {
 	switch operation {
 	case Read, Describe, DescribeConfigs:
@@ -29,7 +20,7 @@ func ChangesTrustedTopic(operation Operation, on Resource) bool {
 	case Create:
 		on.Name = strings.ReplaceAll(on.Name, ".", "_")
 	}
-	return on.Type == kmsg.ACLResourceTypeTopic && slices.Contains(TrustedTopics[:], on.Name)
+	return on.Type == kmsg.ACLResourceTypeTopic && systemtopics.Has(on.Name)
 }
 
 // mayChangeTrustedTopic reports whether a client that the ACLs allow to change a trusted topic also has the

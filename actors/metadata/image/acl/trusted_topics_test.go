@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 )
 
 func TestWhoMayChangeATrustedTopic(t *testing.T) {
@@ -12,7 +14,8 @@ func TestWhoMayChangeATrustedTopic(t *testing.T) {
 			Principal: "User:ann", Host: "*", Operation: kmsg.ACLOperationAll, Permission: kmsg.ACLPermissionTypeAllow,
 		}}
 	}
-	for _, topic := range TrustedTopics {
+	for _, system := range systemtopics.All {
+		topic := system.Name
 		all, named, admin := allow(Topic("*")), allow(Topic(topic)), allow(Cluster)
 		prefix, denied, otherAdmin := named, all, admin
 		prefix.Kind, denied.Permission = kmsg.ACLResourcePatternTypePrefixed, kmsg.ACLPermissionTypeDeny

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 )
 
 // Unconfigured is a key of Layers.Static that names no config. Its value lists the replication configs that
@@ -66,25 +66,14 @@ func (l Layers) minInsyncGrown() bool {
 	return l.followsCluster(MinInsyncReplicas) && older
 }
 
-// factorConfigs has the topics that the product creates for itself, each with the configs of which the
-// largest is its replication factor.
-var factorConfigs = map[string][]string{
-	image.OffsetsTopic:      {OffsetsReplication},
-	image.ShareStateTopic:   {OffsetsReplication},
-	image.TransactionsTopic: {TransactionsReplication},
-	image.AuditTopic:        {DefaultReplicationFactor},
-	image.SchemasTopic:      {DefaultReplicationFactor, OffsetsReplication},
-	image.ImportTopic:       {DefaultReplicationFactor, OffsetsReplication},
-}
-
 // GrowsWithCluster reports whether a topic gets its missing replicas without a command.
-func GrowsWithCluster(topic string) bool { return factorConfigs[topic] != nil }
+func GrowsWithCluster(topic string) bool { return systemtopics.Has(topic) }
 
 // ReplicationFactor returns the default replication factor of a topic now, and when enough nodes have joined.
 func ReplicationFactor(l Layers, topic string) (current, final int) {
-	names := factorConfigs[topic]
-	if names == nil {
-		names = []string{DefaultReplicationFactor}
+	names := []string{DefaultReplicationFactor}
+	if system := systemtopics.Lookup(topic); system != nil {
+		names = system.Factors
 	}
 	for _, name := range names {
 		if current = max(current, int(l.BrokerInt(name))); l.followsCluster(name) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -71,14 +72,20 @@ func deletesLess(name, a, b string) string {
 		onlyInA := func(policy string) bool { return !slices.Contains(Elements(b), policy) }
 		return strings.Join(slices.DeleteFunc(Elements(a), onlyInA), ",")
 	}
+	if IsLowerLimit(a, b) {
+		return b
+	}
+	return a
+}
+
+// IsLowerLimit reports whether the value a of a config is a lower limit than b. A negative value is
+// unlimited, and so is a text that is no number.
+func IsLowerLimit(a, b string) bool {
 	limit := func(value string) int64 {
-		if number := mustInteger(name, value); number >= 0 {
+		if number, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64); err == nil && number >= 0 {
 			return number
 		}
 		return math.MaxInt64
 	}
-	if limit(b) > limit(a) {
-		return b
-	}
-	return a
+	return limit(a) < limit(b)
 }

@@ -242,7 +242,8 @@ var Topic = newTable(append([]Definition{
 	},
 	{
 		Name: DeletionProtection, Type: Boolean, NoDefault: true, Hidden: true,
-		Doc: "Whether the controller refuses to delete the topic. Its records still expire.",
+		Doc: "Whether the controller refuses to delete the topic. Its records still expire. On a system " +
+			"topic, false lifts the guard.",
 	},
 	{
 		Name: ProtectionKept, Type: Boolean, NoDefault: true, Hidden: true, State: true,

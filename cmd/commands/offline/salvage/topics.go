@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -288,8 +289,7 @@ func (t *topicRestore) topicFor(origin partitionlog.Origin, id wal.GroupID) *met
 // restoreConfigs sets what the files show.
 func (t *topicRestore) restoreConfigs(topic *metadatapb.Topic, origin partitionlog.Origin) {
 	compacted, _ := t.traces(origin)
-	keyed := []string{image.OffsetsTopic, image.TransactionsTopic, image.SchemasTopic, image.ImportTopic}
-	if slices.Contains(keyed, topic.Name) {
+	if system := systemtopics.Lookup(topic.Name); system != nil && system.Policy == kafkaconfig.PolicyCompact {
 		topic.Configs = append(topic.Configs,
 			&metadatapb.Config{Name: kafkaconfig.CleanupPolicy, Value: kafkaconfig.PolicyCompact})
 	} else if compacted {

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
@@ -201,8 +202,10 @@ func (m *metadataBuilder) missing() []string {
 }
 
 func (m *metadataBuilder) reserved(name string) bool {
-	return image.IsInternal(name) || name == image.MetadataTopic || name == image.ImportTopic ||
-		name == registry.Topic && m.Env.Schemas != nil
+	if name == registry.Topic { // Another registry may use the name.
+		return m.Env.Schemas != nil
+	}
+	return systemtopics.Has(name) || name == image.MetadataTopic
 }
 
 // firstOfEach removes repetitions and everything beyond the limit.
