@@ -23,7 +23,7 @@ type Check struct {
 	File string `arg:"" optional:"" name:"file" help:"The file (default that of --config or $CHRONIK_CONFIG)."`
 
 	KafkaEnv   bool `name:"kafka-env" help:"As with start."`
-	Production bool `help:"Also apply the checklist for production: authentication, TLS, ACLs and auditing."`
+	Production bool `help:"Also apply the checklist for production to the values in effect, including those that the cluster stores: authentication, TLS, ACLs and auditing."`
 }
 
 // checked is the JSON output of config check.
@@ -71,7 +71,8 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 			if len(later) == 0 {
 				title = "a node would start, but the configuration is not safe for production:"
 			}
-			later = append(later, productionProblems(&settings)...)
+			unsafe, unknown := c.checkProduction(s, &settings)
+			later, notes = append(later, unsafe...), append(notes, unknown...)
 		}
 	}
 	problems := append(problemsOf(wrong), later...)
