@@ -50,15 +50,17 @@ func changeDataDir(
 			printError(p, err)
 		}
 	}
-	if command == "recover" {
-		return line.Recover.Run(vfs.OS(), settings, out)
-	}
 	ctx, cancel := untilSignal(p)
 	defer cancel()
 	prompt := &session.Session{Printer: out, World: session.World{
 		Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr,
 	}}
 	switch command {
+	case "recover":
+		if err := prompt.Review(line.Recover.Review()); err != nil {
+			return err
+		}
+		return line.Recover.Run(vfs.OS(), settings, out)
 	case "storage verify":
 		return line.Storage.Verify.Run(prompt, settings)
 	case "storage salvage":

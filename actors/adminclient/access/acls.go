@@ -117,18 +117,21 @@ func (l *ListACLs) Run(s *ops.Session) error {
 }
 
 // Allow adds rules that allow something.
-type Allow struct{ Purpose }
+type Allow struct {
+	Purpose
+	Yes bool // Do not ask before a grant to everybody, or one that makes an administrator.
+}
 
 // Run adds them.
-func (a *Allow) Run(s *ops.Session) error { return a.add(s, kmsg.ACLPermissionTypeAllow) }
+func (a *Allow) Run(s *ops.Session) error { return a.add(s, kmsg.ACLPermissionTypeAllow, a.Yes) }
 
 // Deny adds rules that deny something.
 type Deny struct{ Purpose }
 
 // Run adds them.
-func (d *Deny) Run(s *ops.Session) error { return d.add(s, kmsg.ACLPermissionTypeDeny) }
+func (d *Deny) Run(s *ops.Session) error { return d.add(s, kmsg.ACLPermissionTypeDeny, true) }
 
-func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType) error {
+func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType, yes bool) error {
 	rules, err := p.rules(permission)
 	if err != nil {
 		return err
@@ -139,6 +142,11 @@ func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType) error {
 	}
 	if err := checkNotRole(s, client, p.Who); err != nil {
 		return err
+	}
+	if permission == kmsg.ACLPermissionTypeAllow {
+		if err := s.Review(ops.Review{Effects: p.effects(rules), Question: "Allow it?", Yes: yes}); err != nil {
+			return err
+		}
 	}
 	request := kmsg.NewPtrCreateACLsRequest()
 	for _, one := range rules {

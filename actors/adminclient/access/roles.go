@@ -114,7 +114,10 @@ func (m *Membership) report(s *ops.Session, members []acl.Member, verb string) e
 }
 
 // AddMembers adds users to a role.
-type AddMembers struct{ Membership }
+type AddMembers struct {
+	Membership
+	Yes bool // Do not ask before the anonymous user is added.
+}
 
 // Run adds all of the users or none.
 func (a *AddMembers) Run(s *ops.Session) error {
@@ -127,6 +130,9 @@ func (a *AddMembers) Run(s *ops.Session) error {
 	}
 	client, err := s.Client()
 	if err != nil {
+		return err
+	}
+	if err := s.Review(ops.Review{Effects: a.effects(), Question: "Add it?", Yes: a.Yes}); err != nil {
 		return err
 	}
 	if err := alterMembers(s, client, acl.MemberChange{Add: members}); err != nil {

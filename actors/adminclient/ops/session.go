@@ -20,7 +20,8 @@ type Operation interface {
 	Run(*Session) error
 }
 
-// Session is what the command line or the console provides to an operation. Only May is optional.
+// Session is what the command line or the console provides to an operation. Only May and Reviewer are
+// optional.
 type Session struct {
 	Context       context.Context
 	*show.Printer           // It receives the result, as tables or as JSON.
@@ -33,6 +34,8 @@ type Session struct {
 	// Confirm is called before a change that cannot be undone, and its error ends the operation. If yes is set,
 	// the user has agreed in advance and Confirm must return nil.
 	Confirm func(yes bool, question string) error
+	// Reviewer carries out Session.Review. It is nil if the creator of the session has asked already.
+	Reviewer func(Review) error
 	// LoginOf returns the SASL mechanism with which the clients have authenticated as user, or "".
 	LoginOf func(user string) string
 	// May checks a permission of the user without a request. It is nil where the ACLs are not known.

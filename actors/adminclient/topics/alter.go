@@ -19,6 +19,7 @@ type Set struct {
 	Words      []string // Topics, and configs as KEY=VALUE.
 	Partitions int32    // The new partition count, or 0 to keep it.
 	Reset      []string // Configs to revert to their defaults.
+	Yes        bool     // Do not ask before a change that deletes records or protects them less.
 }
 
 // changed is what is printed about a topic.
@@ -36,48 +37,98 @@ type change struct {
 	After  string  `json:"after"`
 }
 
-// Run validates all changes with the cluster before it applies any, so that a mistake changes nothing.
+// alteration is a Set that the cluster has validated.
+type alteration struct {
+	client  *kadm.Client
+	configs map[string]string
+	alter   []kadm.AlterConfig
+	topics  []kadm.TopicDetail
+	small   []string            // the topics that get partitions
+	current map[string][]Config // nil if the user may not read the configs
+	planned []changed
+}
+
+// Run validates all changes with the cluster before it applies any, so that a mistake changes nothing. It
+// has the user review those that delete records or protect them less.
 func (c *Set) Run(s *ops.Session) error {
-	names, configs, err := split(c.Words)
+	a, err := c.validate(s)
 	if err != nil {
 		return err
 	}
-	alter, err := c.alterations(configs)
-	if err != nil {
-		return err
-	}
-	client, err := s.Admin()
-	if err != nil {
-		return err
-	}
-	found, err := matchTopics(s.Context, client, names, false)
-	if err != nil {
-		return err
-	}
-	small, err := c.smaller(found)
-	if err != nil {
-		return err
-	}
-	topics, err := plan(s.Context, client, found, alter, c.Partitions)
-	if err != nil {
-		return err
-	}
-	if err := apply(s.Context, client, alter, namesOf(found), int(c.Partitions), small); err != nil {
-		return err
-	}
-	noteIgnored(s, configs)
-	if s.JSON {
-		return s.Value(topics)
-	}
-	for _, one := range topics {
-		if err := one.print(s); err != nil {
+	if s.Reviewer != nil {
+		question := "Change " + show.Counted(len(a.topics), "topic", "topics") + "?"
+		if err := s.Review(ops.Review{Effects: a.effects(s), Question: question, Yes: c.Yes}); err != nil {
 			return err
 		}
 	}
-	if len(small) > 0 {
+	err = a.send(s.Context, int(c.Partitions), a.client.AlterTopicConfigs, a.client.UpdatePartitions)
+	if err != nil {
+		return err
+	}
+	noteIgnored(s, a.configs)
+	if s.JSON {
+		return s.Value(a.planned)
+	}
+	for _, topic := range a.planned {
+		if err := topic.print(s); err != nil {
+			return err
+		}
+	}
+	if len(a.small) > 0 {
 		s.Note("From now on records with a key may go to another partition than older ones with the same key.")
 	}
 	return nil
+}
+
+// Effects validates the changes, and returns what Run would have the user review.
+func (c *Set) Effects(s *ops.Session) ([]string, error) {
+	a, err := c.validate(s)
+	if err != nil {
+		return nil, err
+	}
+	return a.effects(s), nil
+}
+
+func (c *Set) validate(s *ops.Session) (*alteration, error) {
+	names, configs, err := split(c.Words)
+	if err != nil {
+		return nil, err
+	}
+	a := &alteration{configs: configs}
+	if a.alter, err = c.alterations(configs); err != nil {
+		return nil, err
+	}
+	if a.client, err = s.Admin(); err != nil {
+		return nil, err
+	}
+	a.topics, err = matchUnguarded(s, a.client, names, func(topic kadm.TopicDetail) bool {
+		meetsGuard := int(c.Partitions) > len(topic.Partitions) || liftsGuard(configs)
+		return meetsGuard && guardTest(s, a.client)(topic) ||
+			guardRefusesConfigs(s, a.client, topic.Topic, a.alter)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if a.small, err = c.smaller(a.topics); err != nil {
+		return nil, err
+	}
+	if len(a.alter) > 0 { // Who may change configs need not be allowed to see them.
+		a.current, _ = configsOf(s.Context, a.client, namesOf(a.topics))
+	}
+	if a.planned, err = plan(a.topics, a.current, a.alter, c.Partitions); err != nil {
+		return nil, err
+	}
+	return a, a.send(s.Context, int(c.Partitions), a.client.ValidateAlterTopicConfigs,
+		a.client.ValidateUpdatePartitions)
+}
+
+func (a *alteration) effects(s *ops.Session) (effects []string) {
+	logs, cancel := newLogCounter(s, a.client, a.topics)
+	defer cancel()
+	for _, topic := range a.topics {
+		effects = append(effects, effectsOf(topic, a.alter, a.current[topic.Topic], logs)...)
+	}
+	return effects
 }
 
 // alterations returns the changes of configs.
@@ -122,13 +173,8 @@ func (c *Set) smaller(topics []kadm.TopicDetail) ([]string, error) {
 
 // plan describes what will change.
 func plan(
-	ctx context.Context, client *kadm.Client, topics []kadm.TopicDetail,
-	alter []kadm.AlterConfig, partitions int32,
+	topics []kadm.TopicDetail, now map[string][]Config, alter []kadm.AlterConfig, partitions int32,
 ) ([]changed, error) {
-	var now map[string][]Config
-	if len(alter) > 0 {
-		now, _ = configsOf(ctx, client, namesOf(topics)) // who may change configs need not be allowed to see them
-	}
 	planned := make([]changed, len(topics))
 	for i, one := range topics {
 		planned[i] = changed{Name: one.Topic, Configs: []change{}}
@@ -164,26 +210,21 @@ func changeOf(wanted kadm.AlterConfig, now []Config) change {
 	return planned
 }
 
-// apply checks and then makes the changes.
-func apply(
-	ctx context.Context, client *kadm.Client,
-	alter []kadm.AlterConfig, names []string, partitions int, small []string,
+// send changes the configs and then the partitions, with requests that do it or that only validate it.
+func (a *alteration) send(
+	ctx context.Context, partitions int,
+	alter func(context.Context, []kadm.AlterConfig, ...string) (kadm.AlterConfigsResponses, error),
+	grow func(context.Context, int, ...string) (kadm.CreatePartitionsResponses, error),
 ) error {
-	steps := []func() error{
-		func() error { return altered(client.ValidateAlterTopicConfigs(ctx, alter, names...)) },
-		func() error { return added(client.ValidateUpdatePartitions(ctx, partitions, small...)) },
-		func() error { return altered(client.AlterTopicConfigs(ctx, alter, names...)) },
-		func() error { return added(client.UpdatePartitions(ctx, partitions, small...)) },
-	}
-	for i, step := range steps {
-		if ofConfigs := i%2 == 0; ofConfigs && len(alter) == 0 || !ofConfigs && len(small) == 0 {
-			continue
-		}
-		if err := step(); err != nil {
+	if len(a.alter) > 0 {
+		if err := altered(alter(ctx, a.alter, namesOf(a.topics)...)); err != nil {
 			return err
 		}
 	}
-	return nil
+	if len(a.small) == 0 {
+		return nil
+	}
+	return added(grow(ctx, partitions, a.small...))
 }
 
 func altered(answers kadm.AlterConfigsResponses, err error) error {

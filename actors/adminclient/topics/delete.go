@@ -31,7 +31,7 @@ func (d *Delete) Run(s *ops.Session) error {
 	if err != nil {
 		return err
 	}
-	found, err := matchTopics(s.Context, client, d.Topics, false)
+	found, err := matchUnguarded(s, client, d.Topics, guardTest(s, client))
 	if err != nil {
 		return err
 	}

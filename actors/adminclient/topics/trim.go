@@ -55,7 +55,7 @@ func (t *Trim) Run(s *ops.Session) error {
 	if err != nil {
 		return err
 	}
-	found, err := matchTopics(s.Context, client, t.Topics, false)
+	found, err := matchUnguarded(s, client, t.Topics, guardTest(s, client))
 	if err != nil {
 		return err
 	}

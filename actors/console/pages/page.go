@@ -29,7 +29,8 @@ type page struct {
 
 // action is what a form does.
 type action struct {
-	// plan describes the effect, which the user must confirm. If plan is nil, the action runs at once.
+	// plan describes the effect, which the user must confirm. If plan is nil or returns nil, the action
+	// runs at once.
 	plan func(*pageRequest) (*plan, error)
 	// do performs the action. It returns a flash message and the redirect, which is "" for the page with the
 	// form.
@@ -144,6 +145,9 @@ func (v *pageRequest) agreed(w http.ResponseWriter, one *page, does action, clic
 	if err != nil {
 		v.again(w, one, err)
 		return false
+	}
+	if planned == nil {
+		return true
 	}
 	typed, changed := v.form.Get("word"), v.form.Has("seen") && v.form.Get("seen") != planned.Seen
 	if clicked && strings.TrimSpace(typed) == planned.Word && !changed {

@@ -65,9 +65,9 @@ func planSetting(v *pageRequest) (*plan, error) {
 	}
 	p := &plan{
 		Title: "Change " + result.After.Name() + " on all nodes?", Button: "Change", Seen: result.Message,
-		Sentences: append([]string{result.Message + "."}, result.Warnings...),
+		Sentences: slices.Concat([]string{result.Message + "."}, result.Effects, result.Warnings),
 	}
-	if len(result.Warnings) > 0 {
+	if len(result.Warnings)+len(result.Effects) > 0 {
 		p.Word = result.After.Key
 	}
 	return p, nil

@@ -31,6 +31,7 @@ func TestAShorterRetentionIsCountedOnAllNodes(t *testing.T) {
 		}
 		post("This deletes at most 3 records on all replicas (3 of orders).", fields...)
 		post("This deletes at most 7 records", "do", "set", "key", "log.retention.bytes", "value", "0")
+		post("Backups then have the records of fewer topics", "do", "set", "key", "remote.backup_topics", "value", "none")
 		post("Nothing was changed", "again", formOf(fields...).Encode())
 		post("log.retention.ms=3600000", "again", formOf(fields...).Encode(), "word", "log.retention_time")
 		post("log.retention.ms=604800000", "again", formOf("do", "unset", "key", "log.retention_time").Encode())

@@ -21,7 +21,7 @@ const (
 func addTopicPage() {
 	const path, every = "/topics/{topic}", 3 * time.Second
 	changes := map[string]action{
-		"set":        {do: setConfig},
+		"set":        {plan: planConfig, do: setConfig},
 		"partitions": {plan: planPartitions, do: addPartitions},
 		"delete":     {plan: planDeletion, do: deleteTopic},
 	}

@@ -15,15 +15,37 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-func setConfig(v *pageRequest) (flash, to string, err error) {
+// configChange returns the change that the form asks for. An empty value stands for the default.
+func (v *pageRequest) configChange() (change *topics.Set, key, value string, err error) {
 	name := v.value("topic")
-	key, value := strings.ToLower(strings.TrimSpace(v.form.Get("key"))), strings.TrimSpace(v.form.Get("value"))
-	if err := checkTopic(name); err != nil {
-		return "", "", err
-	}
-	change := &topics.Set{Words: []string{name, key + "=" + value}}
+	key, value = strings.ToLower(strings.TrimSpace(v.form.Get("key"))), strings.TrimSpace(v.form.Get("value"))
+	change = &topics.Set{Words: []string{name, key + "=" + value}}
 	if value == "" {
 		change = &topics.Set{Words: []string{name}, Reset: []string{key}}
+	}
+	return change, key, value, checkTopic(name)
+}
+
+// planConfig returns no plan for a change that deletes nothing and protects as much as before.
+func planConfig(v *pageRequest) (*plan, error) {
+	change, key, _, err := v.configChange()
+	if err != nil {
+		return nil, err
+	}
+	effects, err := resultOf(v, change.Effects)
+	if err != nil || len(effects) == 0 {
+		return nil, err
+	}
+	name := v.value("topic")
+	return &plan{
+		Title: "Change " + key + " of " + name + "?", Sentences: effects, Word: name, Button: "Change",
+	}, nil
+}
+
+func setConfig(v *pageRequest) (flash, to string, err error) {
+	change, key, value, err := v.configChange()
+	if err != nil {
+		return "", "", err
 	}
 	if err := v.run(change); err != nil {
 		return "", "", err

@@ -69,7 +69,9 @@ type SettingChanged struct {
 	Before  ClusterSetting `json:"before,omitzero"`
 	After   ClusterSetting `json:"after,omitzero"`
 	// Warnings has a sentence for each reason why the change needs a confirmation.
-	Warnings  []string `json:"warnings,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	// Effects has a sentence for each way in which the change protects less. They need no confirmation.
+	Effects   []string `json:"effects,omitempty"`
 	Records   int64    `json:"deleted_records"`
 	Uncounted int      `json:"uncounted_partitions"` // These may lose more records.
 }

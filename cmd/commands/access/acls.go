@@ -38,11 +38,14 @@ type Purpose struct {
 }
 
 // Allow is chronik-server acl allow.
-type Allow struct{ Purpose }
+type Allow struct {
+	Purpose
+	Yes bool `name:"yes" short:"y" help:"Do not ask."`
+}
 
 // Run runs the command.
 func (c *Allow) Run(s *session.Session) error {
-	return (&access.Allow{Purpose: access.Purpose(c.Purpose)}).Run(s.Ops())
+	return (&access.Allow{Purpose: access.Purpose(c.Purpose), Yes: c.Yes}).Run(s.Ops())
 }
 
 // Deny is chronik-server acl deny.

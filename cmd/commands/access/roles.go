@@ -30,11 +30,14 @@ type Membership struct {
 }
 
 // AddMembers is chronik-server role add.
-type AddMembers struct{ Membership }
+type AddMembers struct {
+	Membership
+	Yes bool `name:"yes" short:"y" help:"Do not ask."`
+}
 
 // Run runs the command.
 func (c *AddMembers) Run(s *session.Session) error {
-	return (&access.AddMembers{Membership: access.Membership(c.Membership)}).Run(s.Ops())
+	return (&access.AddMembers{Membership: access.Membership(c.Membership), Yes: c.Yes}).Run(s.Ops())
 }
 
 // RemoveMembers is chronik-server role remove.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata"
@@ -25,6 +26,14 @@ import (
 type Recover struct {
 	Config  *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of this node ($CHRONIK_CONFIG)."`
 	Without []int32 `name:"without" required:"" placeholder:"ID,..." help:"All other nodes that vote on the cluster's metadata. Those that are not lost rejoin by themselves."`
+	Yes     bool    `name:"yes" short:"y" help:"Do not ask."`
+}
+
+// Review returns what the user has to see before Run.
+func (r *Recover) Review() ops.Review {
+	return ops.Review{Question: "Make this node the only voter?", Yes: r.Yes, Effects: []string{
+		"The changes of topics, users and ACLs that this node has not received are lost for good.",
+	}}
 }
 
 // Run rewrites the metadata quorum in the WAL of the stopped node. The caller must have checked that the data

@@ -19,6 +19,7 @@ type removeNodeCommand struct {
 	Fewer  bool          `name:"fewer-replicas" aliases:"fewer-copies" help:"Allow partitions to have fewer replicas if no other node can take one. No data is lost."`
 	Cancel bool          `name:"cancel" help:"End the removal and keep the node."`
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
+	Yes    bool          `name:"yes" short:"y" help:"Do not ask."`
 }
 
 const (
@@ -31,6 +32,15 @@ const (
 	// progressEvery is the time between two lines that differ only in the bytes and the time left.
 	progressEvery = 10 * time.Second
 )
+
+func (r *removeNodeCommand) review() ops.Review {
+	review := ops.Review{Question: fmt.Sprintf("Remove node %d by force?", r.ID), Yes: r.Yes}
+	if r.Force && !r.Cancel {
+		review.Effects = []string{fmt.Sprintf("If node %d does not answer for %s, the acknowledged records that "+
+			"only it has are lost for good.", r.ID, show.Time(r.Within))}
+	}
+	return review
+}
 
 // Run stores the removal and then only watches it, so that it does not undo a cancellation. The request is
 // repeated only while the cluster has not stored it, which it cannot while a node runs an older version.

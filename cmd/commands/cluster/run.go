@@ -35,6 +35,11 @@ func Run(s *session.Session, command AdminCommand) error {
 		if err != nil {
 			return err
 		}
+		if removal, is := command.(*removeNodeCommand); is {
+			if err := s.Review(removal.review()); err != nil {
+				return err
+			}
+		}
 		return command.Run(s.Context, node, out)
 	}
 	if !s.JSON || hasOwnJSON(command) {

@@ -3,6 +3,7 @@ package disk
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
@@ -13,6 +14,7 @@ type GiveUp struct {
 	Dir  string `arg:"" name:"dir" help:"The directory or the shard that has failed, as disk list prints it."`
 
 	Force bool `name:"force" help:"Also the replicas that may have the only copy of acknowledged records. Those records are lost."`
+	Yes   bool `name:"yes" short:"y" help:"Do not ask."`
 }
 
 // Run fails if a replica is left on the disk.
@@ -20,6 +22,13 @@ func (g *GiveUp) Run(s *session.Session) error {
 	asked, err := s.Node()
 	if err != nil {
 		return err
+	}
+	if g.Force {
+		effect := fmt.Sprintf("The acknowledged records that only %s of node %d has are lost for good.",
+			g.Dir, g.Node)
+		if err := s.Review(ops.Review{Effects: []string{effect}, Question: "Give it up?", Yes: g.Yes}); err != nil {
+			return err
+		}
 	}
 	request := admin.GiveUpDisk{Dir: g.Dir, Force: g.Force}
 	changed, err := asked.Of(g.Node).Change(s.Context, "disks/give-up", request)

@@ -127,9 +127,15 @@ func (c *ChangeFlags) apply(s *session.Session, change admin.ChangeSetting) erro
 			_ = s.Line("%s", show.Text(warning)) // The last line meets the same error, if there is one.
 		}
 	}
-	if change.DryRun && !c.DryRun {
-		change.DryRun, change.Confirm = false, len(result.Warnings) > 0
-		if err := s.Confirm(!change.Confirm, show.Text(result.Message)+". Change it?"); err != nil {
+	asks, question := change.DryRun && !c.DryRun, show.Text(result.Message)+". Change it?"
+	hasWarnings := len(result.Warnings) > 0 // Warnings need a confirmation, which then covers the effects.
+	review := ops.Review{Effects: result.Effects, Question: question, Yes: !asks || hasWarnings}
+	if err := s.Review(review); err != nil {
+		return err
+	}
+	if asks {
+		change.DryRun, change.Confirm = false, hasWarnings
+		if err := s.Confirm(!change.Confirm, question); err != nil {
 			if result.Success = false; s.JSON {
 				return errors.Join(err, s.Value(result))
 			}

@@ -16,7 +16,7 @@ import (
 type Command struct {
 	Show  Show  `cmd:"" help:"Show which settings a node starts with, and where each comes from."`
 	Get   Get   `cmd:"" help:"Show the settings of the cluster, or one of them, with the origin of each value."`
-	Set   Set   `cmd:"" help:"Change a setting on all nodes. A change that deletes data or locks somebody out asks first."`
+	Set   Set   `cmd:"" help:"Change a setting on all nodes. A change that deletes data, weakens access or locks somebody out asks first."`
 	Unset Unset `cmd:"" help:"Let the files of the nodes decide a setting again, or else its default. It asks as set does."`
 	Check Check `cmd:"" help:"Check a configuration without starting a node; the exit status is that of a start."`
 }

@@ -16,7 +16,7 @@ type Command struct {
 	List   List   `cmd:"" aliases:"ls" help:"List topics with their records, sizes and state."`
 	Show   Show   `cmd:"" help:"Show topics in full: partitions, configs that differ from the default, groups that read them."`
 	Create Create `cmd:"" help:"Create topics: topic create orders retention.ms=7d --partitions 12."`
-	Set    Set    `cmd:"" help:"Change configs of topics or add partitions: topic set 'orders-*' retention.ms=7d."`
+	Set    Set    `cmd:"" help:"Change configs of topics or add partitions: topic set 'orders-*' retention.ms=7d. A change that deletes records asks first."`
 	Trim   Trim   `cmd:"" aliases:"delete-records,trim-prefix" help:"Delete the oldest records of topics: topic trim orders --before 30d. Shows first what would go."`
 	Delete Delete `cmd:"" aliases:"rm" help:"Delete topics with all their records. Shows first what is in them."`
 }
@@ -92,11 +92,12 @@ type Set struct {
 	Words      []string `arg:"" optional:"" name:"topic" help:"Names or patterns, and configs as KEY=VALUE; times and sizes may have units, such as 2w and 1GiB."`
 	Partitions int32    `name:"partitions" short:"p" placeholder:"N" help:"Add partitions until there are so many; there can never be fewer."`
 	Reset      []string `name:"reset" aliases:"delete-config" placeholder:"KEY" help:"Let configs have their default again."`
+	Yes        bool     `name:"yes" short:"y" help:"Do not ask."`
 }
 
 // Run runs the command.
 func (c *Set) Run(s *session.Session) error {
-	op := &topics.Set{Words: c.Words, Partitions: c.Partitions, Reset: c.Reset}
+	op := &topics.Set{Words: c.Words, Partitions: c.Partitions, Reset: c.Reset, Yes: c.Yes}
 	return c.run(s, op, &op.Words)
 }
 

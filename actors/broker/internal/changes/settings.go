@@ -80,6 +80,9 @@ func (c *Changer) trySetting(
 	c.countLoss(ctx, plan, &result)
 	result.Warnings = slices.Concat(result.Warnings, expiryWarnings(plan), lockoutWarnings(plan, caller))
 	result.Warnings = append(result.Warnings, listenerWarnings(plan)...)
+	if weakening := plan.Weakening(); weakening != "" {
+		result.Effects = []string{weakening}
+	}
 	switch {
 	case request.DryRun:
 		return result, nil
