@@ -25,6 +25,10 @@ var networkErrors = []struct {
 	{regexp.MustCompile(`no such host|lookup |cannot be resolved`), "its host name cannot be resolved"},
 	{regexp.MustCompile(`no route to|is unreachable|host is down`), "there is no route to its host"},
 	{regexp.MustCompile(`timeout|timed out|deadline exceeded|is silent|not answer`), "it does not answer"},
+	{
+		regexp.MustCompile(`server preface: EOF|without an answer`),
+		"it closes the connection without an answer, as it does if only it has [peer_tls]",
+	},
 	{regexp.MustCompile(`still asking to join`), "it is still asking to join a cluster"},
 	{
 		regexp.MustCompile(`EOF|reset by peer|broken pipe|clos(ed|ing)|goaway|RST_STREAM|canceled|has restarted|` +
