@@ -98,7 +98,7 @@ func (q *Query) check() (none compiledFilter, err error) {
 		if one := &q.Parts[i]; one.From < 0 || len(one.Hits) > 0 {
 			return none, fmt.Errorf("partition %d cannot be searched from offset %d", one.Partition, one.From)
 		}
-		q.Parts[i].Problem = 0
+		q.Parts[i].Problem, q.Parts[i].Unevaluated = 0, 0
 	}
 	return q.Filter.compile()
 }

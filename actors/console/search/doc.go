@@ -29,6 +29,11 @@
 // tells the caller whether the node has decoded at all, and names a record that it could not decode. In both
 // cases the search may have missed matches.
 //
+// # Expressions
+//
+// Query.Where and Query.Columns are evaluated by package jq (evaluate.go), with a budget for each record. A
+// record for which the condition fails is no hit, and is counted. Such a step may end within a batch.
+//
 // # CPU throttling
 //
 // A step works for 100 µs and then pauses nineteen times as long, even within a batch or a response
@@ -42,6 +47,7 @@
 //	have been looked at once
 //	bytes of what is found         maxKept      the same
 //	bytes of a key or a value      Query.Cut    only the beginning comes, with the size of the whole
+//	jq expressions for a record    recordLimits the record is counted as not evaluated
 //	memory for a batch             one record   see batches.go; protocol/batch bounds what it decompresses to
 //
 // # Backwards

@@ -11,7 +11,7 @@ import (
 )
 
 // Filter selects records by key, value and headers. A text between slashes is a regular expression, which may
-// match any part. A nil field matches all records.
+// match any part. JSON also matches without its optional escapes. A nil field matches all records.
 type Filter struct {
 	Key     *string  `json:"key,omitempty"`     // the whole key
 	Value   *string  `json:"value,omitempty"`   // a part of the value
@@ -81,11 +81,11 @@ func (c *compiledFilter) matchesHeaders(record *kgo.Record) bool {
 func pattern(field, text string, plain func(have, want []byte) bool) (matcher, error) {
 	if len(text) < 2 || text[0] != '/' || text[len(text)-1] != '/' {
 		want := []byte(text)
-		return func(have []byte) bool { return plain(have, want) }, nil
+		return matcher(func(have []byte) bool { return plain(have, want) }).orUnescaped(), nil
 	}
 	expression, err := regexp.Compile(text[1 : len(text)-1])
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", field, err)
 	}
-	return expression.Match, nil
+	return matcher(expression.Match).orUnescaped(), nil
 }

@@ -17,6 +17,11 @@ type Query struct {
 	Registry string `json:"registry,omitempty"`
 	// Uncommitted includes the records of open and aborted transactions.
 	Uncommitted bool `json:"uncommitted,omitempty"`
+
+	// Where is a jq condition that the value of a record must satisfy in addition to Filter, unless it is empty.
+	Where string `json:"where,omitempty"`
+	// Columns is a list of jq expressions, separated by commas, whose results each Hit has as Cells.
+	Columns string `json:"columns,omitempty"`
 }
 
 // Part is the offset range [From, Until) of one partition.
@@ -26,6 +31,10 @@ type Part struct {
 	Until     int64 `json:"until"`
 	Hits      []Hit `json:"hits,omitempty"`    // in a response, in the order of the search
 	Problem   int16 `json:"problem,omitempty"` // in a response: Kafka's code if the range could not be read
+
+	// Unevaluated counts, in a response, the records for which Query.Where has failed. It covers exactly the
+	// offsets by which the range has shrunk, so the counts of all steps add up.
+	Unevaluated int64 `json:"unevaluated,omitempty"`
 
 	width   int64 // of the next window, when the newest come first
 	drained bool  // there is nothing more at the moment
@@ -45,9 +54,15 @@ type Found struct {
 	Uncommitted bool `json:"uncommitted,omitempty"`
 	// Undecoded is the first record that might have matched if it could have been decoded, or nil.
 	Undecoded *Undecoded `json:"undecoded,omitempty"`
+
+	// Evaluates confirms that the node has applied Query.Where and Query.Columns. Older versions ignore them.
+	Evaluates bool `json:"evaluates,omitempty"`
+	// Unevaluated is the first record for which Query.Where has failed, or nil.
+	Unevaluated *Undecoded `json:"unevaluated,omitempty"`
 }
 
-// Undecoded is a record whose key or value names a schema, but could not be decoded.
+// Undecoded is a record whose key or value names a schema, but could not be decoded. In
+// Found.Unevaluated it is a record that could not be evaluated.
 type Undecoded struct {
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
@@ -66,6 +81,16 @@ type Hit struct {
 	Value     Bytes    `json:"value"`
 	Headers   []Header `json:"headers,omitempty"`
 	Short     bool     `json:"short,omitempty"` // there are more headers
+	Cells     []Cell   `json:"cells,omitempty"` // one for each of Query.Columns
+
+	// Unevaluated is what Part.Unevaluated was when the search reached this record.
+	Unevaluated int64 `json:"unevaluated,omitempty"`
+}
+
+// Cell is the result of a column: a string without its quotes, other JSON, or the reason why there is none.
+type Cell struct {
+	Text    Bytes  `json:"text"`
+	Problem string `json:"problem,omitempty"`
 }
 
 // Header is one header of a record.

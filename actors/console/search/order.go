@@ -32,7 +32,7 @@ func Order(parts []Part, most int, newest bool) []Hit {
 		} else {
 			one.From = next
 		}
-		one.Hits = one.Hits[:taken[i]]
+		one.Unevaluated, one.Hits = one.Hits[taken[i]].Unevaluated, one.Hits[:taken[i]]
 	}
 	return ordered
 }

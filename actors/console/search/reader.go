@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/jq"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -32,7 +33,8 @@ type step struct {
 	socket  net.Conn
 	query   Query
 	filter  compiledFilter
-	decoder Decoder // It is nil if the step decodes nothing.
+	decoder Decoder     // It is nil if the step decodes nothing.
+	program *jq.Program // It is nil if the query has no jq expressions.
 	to      kit.Address
 
 	cpuThrottle cpuThrottle
@@ -43,6 +45,7 @@ type step struct {
 	number      int32
 	buffer      []byte // of the last response
 	undecoded   *Undecoded
+	unevaluated *Undecoded
 }
 
 // run ends when the time of the step is over, when enough is found, or with the connection.
@@ -60,11 +63,15 @@ func (s *step) run() {
 	s.to.Tell(stepped{Found{
 		Parts: s.query.Parts, Bytes: s.bytes, Wait: s.wait, Err: err,
 		Decodes: s.decoder != nil, Undecoded: s.undecoded, Uncommitted: s.query.Uncommitted,
+		Evaluates: s.program != nil, Unevaluated: s.unevaluated,
 	}})
 }
 
 // search scans the ranges round-robin, one chunk or window at a time.
-func (s *step) search() error {
+func (s *step) search() (err error) {
+	if s.program, err = CompileExpressions(&s.query, s.cpuThrottle.maybePause); err != nil {
+		return err
+	}
 	scan := s.forward
 	if s.query.Newest {
 		scan = s.backward
@@ -103,6 +110,10 @@ func (s *step) exhausted(first bool) bool {
 	}
 	return s.kept > maxKept || s.wait > 0 || time.Since(s.begun) > most
 }
+
+// overdue reports whether a step with expressions has to end within a batch. Other steps need not, since the
+// size of a batch bounds their work.
+func (s *step) overdue() bool { return s.program != nil && time.Since(s.begun) > firstTime }
 
 // chunk is what one fetch has brought.
 type chunk struct {

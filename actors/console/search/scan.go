@@ -11,11 +11,12 @@ import (
 
 // Limits of one scan of a partition.
 const (
-	chunkBytes = 128 << 10
-	smallChunk = 64 << 10
-	fewOffsets = 100 // of which a small chunk is enough
-	maxFetches = 8   // for one window
-	widest     = 1 << 40
+	chunkBytes   = 128 << 10
+	smallChunk   = 64 << 10
+	fewOffsets   = 100 // of which a small chunk is enough
+	maxFetches   = 8   // for one window
+	widest       = 1 << 40
+	growthFactor = 4 // of successive windows, if their records are evaluated
 )
 
 // Headers of a record come up to twice Query.Cut and fewBytes, all together.
@@ -36,11 +37,11 @@ func (s *step) forward(p *Part) error {
 		if record.Offset >= p.Until {
 			return false
 		}
-		if s.matches(record) {
-			p.Hits = append(p.Hits, s.keep(record))
+		if hit, matches := s.examine(record, &p.Unevaluated); matches {
+			p.Hits = append(p.Hits, hit)
 		}
 		p.From = record.Offset + 1
-		full = len(p.Hits) == s.query.Most
+		full = len(p.Hits) == s.query.Most || s.overdue()
 		return !full
 	})
 	switch {
@@ -54,18 +55,27 @@ func (s *step) forward(p *Part) error {
 	return nil
 }
 
-// backward scans a window at the end of a range, in offset order. If the window needs too many fetches, it is
-// abandoned for a narrower one, because its beginning alone does not have the newest records.
+// backward scans a window at the end of a range, in offset order. If the window needs too many fetches or too
+// much time, it is abandoned for a narrower one, because its beginning alone lacks the newest records.
 func (s *step) backward(p *Part) error {
 	low := max(p.From, p.Until-p.width)
-	found := last{most: s.query.Most - len(p.Hits)}
-	size := 0
-	for at, floor, fetches := low, p.From, 1; at < p.Until; fetches++ {
+	floor := p.From
+	if s.program != nil {
+		floor = low // Evaluating a whole batch may take longer than a step.
+	}
+	w := window{found: last{most: s.query.Most - len(p.Hits)}}
+	first, at, size := low, low, 0
+	for fetches := 1; at < p.Until; fetches++ {
+		abandoned := false
 		got, err := s.fetch(p, at, floor, chunkFor(p.width), func(record *kgo.Record) bool {
-			if record.Offset < p.Until && s.matches(record) {
-				found.add(s.keep(record))
+			if record.Offset >= p.Until {
+				return false
 			}
-			return record.Offset < p.Until
+			if hit, matches := s.examine(record, &w.unevaluated); matches {
+				w.found.add(hit)
+			}
+			abandoned = record.Offset < p.Until-1 && s.overdue()
+			return !abandoned
 		})
 		if err != nil || p.Problem != 0 || p.drained {
 			return err
@@ -74,28 +84,53 @@ func (s *step) backward(p *Part) error {
 			break // at is the last stable offset, or beyond it
 		}
 		if fetches == 1 {
-			low = max(p.From, min(low, got.first))
+			first, low = min(low, got.first), max(floor, min(low, got.first))
 		}
 		size, at = size+got.size, max(at, got.next)
 		floor = at
 		switch {
-		case at >= p.Until || p.width == 1:
-		case s.wait > 0:
-			p.width = 1 // the last batch alone, or a tight quota would end each step before the window ends
+		case !abandoned && (at >= p.Until || p.width == 1):
+		case abandoned, s.wait > 0:
+			p.width = 1 // the last batch alone, or each step would end before the window ends
 			return s.backward(p)
 		case fetches == maxFetches:
 			p.width = max(1, min(p.width, at-low)/2)
 			return nil
 		}
 	}
-	p.width = min(widest, max(1, chunkBytes*(p.Until-low)/int64(max(size, 1))))
-	hits, all := found.hits()
-	if p.Until = low; !all {
-		p.Until = hits[0].Offset // the others are found when these have been shown
+	if s.program == nil {
+		p.width = offsetsOfChunk(p.Until-low, size)
+	} else {
+		p.width = min(growthFactor*p.width, offsetsOfChunk(max(at, p.Until)-first, size))
+	}
+	w.commit(p, low)
+	return nil
+}
+
+// offsetsOfChunk returns how many offsets fill a chunk, if so many offsets have had size bytes.
+func offsetsOfChunk(offsets int64, size int) int64 {
+	return min(widest, max(1, chunkBytes*min(offsets, widest)/int64(max(size, 1))))
+}
+
+// window is what a backward scan has found so far, in offset order.
+type window struct {
+	found       last
+	unevaluated int64
+}
+
+// commit moves the hits to p, newest first, and ends its range at low, where the window begins.
+func (w *window) commit(p *Part, low int64) {
+	hits, all := w.found.hits()
+	for i := range hits {
+		hits[i].Unevaluated = p.Unevaluated + w.unevaluated - hits[i].Unevaluated
+	}
+	if all {
+		p.Until, p.Unevaluated = low, p.Unevaluated+w.unevaluated
+	} else { // The others are found when these have been shown.
+		p.Until, p.Unevaluated = hits[0].Offset, hits[0].Unevaluated
 	}
 	slices.Reverse(hits)
 	p.Hits = append(p.Hits, hits...)
-	return nil
 }
 
 // last keeps the last hits of many.
