@@ -28,7 +28,12 @@ func (o *CSVOutput) Header(withBOM bool) string {
 	if o.Decoded {
 		columns = slices.Concat(columns, decodedColumns)
 	}
-	row := strings.Join(columns, string(o.Separator)) + "\n"
+	return o.HeaderOf(columns, withBOM)
+}
+
+// HeaderOf is like Header, for a table with other columns.
+func (o *CSVOutput) HeaderOf(titles []string, withBOM bool) string {
+	row := string(o.appendCells(nil, titles))
 	if withBOM {
 		return byteOrderMark + row
 	}
@@ -63,17 +68,26 @@ func (o *CSVOutput) AppendRow(b []byte, record *kgo.Record, decoded *Decoded) []
 	if o.Decoded {
 		cells = append(cells, string(decoded.Key.JSON), string(decoded.Value.JSON))
 	}
+	return o.appendCells(b, cells)
+}
+
+func (o *CSVOutput) appendCells(b []byte, cells []string) []byte {
 	for i, cell := range cells {
 		if i > 0 {
 			b = utf8.AppendRune(b, o.Separator)
 		}
-		// Unlike csv.Writer, this quotes for all separators, since a spreadsheet may split at several.
-		if cell = escapeFormulas(cell, o.Separator); strings.ContainsAny(cell, separators+"\" \n") {
-			cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
-		}
-		b = append(b, cell...)
+		b = o.AppendCell(b, cell)
 	}
 	return append(b, '\n')
+}
+
+// AppendCell appends a text so that no spreadsheet splits it or takes it for a formula. Unlike csv.Writer, it
+// quotes for all separators, since a spreadsheet may split at several.
+func (o *CSVOutput) AppendCell(b []byte, cell string) []byte {
+	if cell = escapeFormulas(cell, o.Separator); strings.ContainsAny(cell, separators+"\" \n\r") {
+		cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
+	}
+	return append(b, cell...)
 }
 
 // isCellText reports whether readers of CSV leave data as it is. They change CR, for example.

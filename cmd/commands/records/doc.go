@@ -11,7 +11,7 @@
 //
 // held_back.go names the open transactions behind which a read stops.
 //
-// decode.go and encode.go connect both commands to a schema registry.
+// decode.go and encode.go connect both commands to a schema registry. fields.go applies jq expressions.
 //
 // This package is not part of the supported API.
 package records

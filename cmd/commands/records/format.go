@@ -39,11 +39,10 @@ func (s *Shape) printed(asJSON, toFile bool) (printed, error) {
 		return printed{}, ops.Misuse("--json is a format already: " +
 			"leave out --csv, --hex, --format and --key-separator")
 	case s.CSV:
-		separator, err := records.ParseSeparator(s.Separator)
+		csv, err := s.csvOutput()
 		if err != nil {
-			return printed{}, ops.Misuse("--separator: %v", err)
+			return printed{}, err
 		}
-		csv := &records.CSVOutput{Separator: cmp.Or(separator, ',')}
 		return printed{append: csv.AppendRow, header: func(decodes bool) string {
 			csv.Decoded = decodes
 			return csv.Header(toFile)
@@ -76,6 +75,14 @@ func (s *Shape) printed(asJSON, toFile bool) (printed, error) {
 	return printed{omitsKey: true, append: func(b []byte, record *kgo.Record, decoded *records.Decoded) []byte {
 		return append(append(b, decoded.Value.Or(record.Value)...), '\n')
 	}}, nil
+}
+
+func (s *Shape) csvOutput() (*records.CSVOutput, error) {
+	separator, err := records.ParseSeparator(s.Separator)
+	if err != nil {
+		return nil, ops.Misuse("--separator: %v", err)
+	}
+	return &records.CSVOutput{Separator: cmp.Or(separator, ',')}, nil
 }
 
 // likeKcat translates the letters that kcat has for what franz-go writes otherwise: %s and %S for the value

@@ -23,8 +23,9 @@ type output struct {
 	count    int64
 	terminal bool
 
-	decoder *decoder        // nil: records stay as they are stored
-	decoded records.Decoded // of the current record
+	decoder   *decoder        // nil: records stay as they are stored
+	decoded   records.Decoded // of the current record
+	evaluator *evaluator      // nil: there are no jq expressions
 
 	out     *bufio.Writer
 	line    []byte
@@ -40,14 +41,21 @@ func (r *Read) printer(s *session.Session) (*output, error) {
 	if err != nil {
 		return nil, err
 	}
+	evaluator, err := r.newEvaluator(s)
+	if err == nil && len(r.Columns) > 0 {
+		shape, err = r.columnsPrinted(evaluator, s.JSON, isFile(s.Stdout), s.Terminal())
+	}
+	if err != nil {
+		return nil, err
+	}
 	decoder, err := r.newDecoder(s)
 	if decoder != nil {
-		decoder.keys = !shape.omitsKey || r.WithKey != nil
-		decoder.values = !shape.omitsValue || r.WithValue != nil
+		decoder.keys = !shape.omitsKey || r.WithKey != nil || evaluator.readsKey()
+		decoder.values = !shape.omitsValue || r.WithValue != nil || evaluator.readsValue()
 	}
 	return &output{
 		keep: keep, shape: shape, most: r.Count, terminal: s.Terminal(), flushed: time.Now(),
-		out: bufio.NewWriterSize(io.Writer(s.Printer), 64<<10), decoder: decoder,
+		out: bufio.NewWriterSize(io.Writer(s.Printer), 64<<10), decoder: decoder, evaluator: evaluator,
 	}, err
 }
 
@@ -70,7 +78,7 @@ func (o *output) take(record *kgo.Record) (err error) {
 			return err
 		}
 	}
-	if o.keep == nil || matches(o.keep, record, &o.decoded) {
+	if (o.keep == nil || matches(o.keep, record, &o.decoded)) && o.evaluator.evaluate(record, &o.decoded) {
 		o.count++
 		o.line = o.shape.append(o.line[:0], record, &o.decoded)
 		if o.terminal && !o.shape.safe {

@@ -39,6 +39,8 @@ type Read struct {
 	WithKey     *string  `name:"key" placeholder:"TEXT" help:"Print only records with this key; /TEXT/ is a regular expression that fits a part of it."`
 	WithValue   *string  `name:"value" placeholder:"TEXT" help:"Print only records whose value contains this text or fits /TEXT/."`
 	WithHeaders []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Print only records with this header; /TEXT/ is a regular expression."`
+	Conditions  []string `name:"where" sep:"none" placeholder:"JQ" help:"Print only records whose JSON value satisfies this jq condition, such as '.customer.tier == 2'."`
+	Columns     []string `name:"columns" aliases:"column" sep:"none" placeholder:"JQ,..." help:"Print these jq expressions in place of the record, such as '.id, city=.address.city, $$offset'; with tabs between them, or as --csv or --json."`
 
 	NoDecode      bool    `name:"no-decode" aliases:"raw" xor:"decode" help:"Print and filter the stored bytes, also of keys and values that have a schema id."`
 	SchemaContext *string `name:"schema-context" xor:"decode" placeholder:"NAME" help:"Context of the schema registry in which ids are looked up (default the topic's schema.context)."`
@@ -56,7 +58,10 @@ A time in --from or --to selects records by their own times, which need not rise
 looks at the whole rest of the log. --follow prints each new record, whatever its time.
 
 If there is a schema registry, keys and values that have a schema id are printed and filtered as JSON.
---json, --csv and --hex print that JSON in addition to the stored bytes.`
+--json, --csv and --hex print that JSON in addition to the stored bytes.
+
+--where and --columns also know $key, $headers, $topic, $partition, $offset and $timestamp. Warnings count
+the records that they cannot evaluate, such as those that are not JSON.`
 }
 
 // Run reads.
@@ -94,6 +99,7 @@ func (r *Read) Run(s *session.Session) error {
 		err = r.ranges(s, source, parts, from, to, out)
 	}
 	defer report(err == nil && !out.full())
+	defer out.evaluator.finish()
 	if r.Follow && s.Context.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // Ctrl-C is the way to end it
 	}
