@@ -88,7 +88,8 @@ type Membership struct {
 	Users []string
 }
 
-func (m *Membership) members() (members []acl.Member, err error) {
+// Members returns the memberships, or an error for a name that cannot be meant.
+func (m *Membership) Members() (members []acl.Member, err error) {
 	if kind, name, found := strings.Cut(m.Role, ":"); found && kind == "group" {
 		return nil, ops.Misuse("%s: write %s, or %s for a role of that very name",
 			quoted(m.Role), quoted(name), quoted(acl.GroupPrefix+m.Role))
@@ -124,7 +125,7 @@ func (a *AddMembers) Run(s *ops.Session) error {
 	if err := cmp.Or(ops.CheckLineEnds(a.Role), ops.CheckLineEnds(a.Users...)); err != nil {
 		return err
 	}
-	members, err := a.members()
+	members, err := a.Members()
 	if err != nil {
 		return err
 	}
@@ -154,7 +155,7 @@ type RemoveMembers struct {
 
 // Run removes all of the users or none. A user who is no member is an error: the name may be misspelt.
 func (r *RemoveMembers) Run(s *ops.Session) error {
-	members, err := r.members()
+	members, err := r.Members()
 	if err != nil {
 		return err
 	}

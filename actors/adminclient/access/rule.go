@@ -43,6 +43,11 @@ func (r *Rule) Binding() acl.Binding {
 	}
 }
 
+// Covers reports whether the rule names an operation, or all operations.
+func (r *Rule) Covers(operation acl.Operation) bool {
+	return r.Operation == operation || r.Operation == kmsg.ACLOperationAll
+}
+
 // kinds are the types of resources, with the words for them here.
 var kinds = []struct {
 	word, many string

@@ -19,7 +19,8 @@ type Add struct {
 	Compatibility string // If it is not empty, the subject gets this level, which the schema has to satisfy.
 }
 
-type addedSchema struct {
+// Added is the version that a subject has of a schema.
+type Added struct {
 	Subject string        `json:"subject"`
 	Version int           `json:"version"`
 	ID      int           `json:"id"`
@@ -29,47 +30,56 @@ type addedSchema struct {
 
 // Run registers the schema and prints its version and id.
 func (a *Add) Run(s *ops.Session) error {
+	added, err := a.Result(s)
+	switch {
+	case err != nil:
+		return err
+	case s.JSON:
+		return s.Value(added)
+	}
+	outcome := "is already"
+	if added.Created {
+		outcome = "was added as"
+	}
+	return s.Line("the %s schema %s version %d of %s, with id %d",
+		added.Type, outcome, added.Version, show.Text(a.Subject), added.ID)
+}
+
+// Result registers the schema.
+func (a *Add) Result(s *ops.Session) (added Added, err error) {
 	level, err := parseLevel(a.Compatibility)
 	if err != nil {
-		return err
+		return added, err
 	}
 	subject, err := openSubject(s, a.Subject)
 	if err != nil {
-		return err
+		return added, err
 	}
 	proposed, err := a.resolve(s.Context, subject)
 	if err != nil {
-		return err
+		return added, err
 	}
 	ctx := a.withParams(s.Context)
 	found, err := subject.client.LookupSchema(ctx, subject.name, proposed)
 	isNew := serde.HasCode(err, sr.ErrSubjectNotFound, sr.ErrSchemaNotFound)
 	if err != nil && !isNew {
-		return subject.explain(err)
+		return added, subject.explain(err)
 	}
 	// Confluent's lookup also searches other schema contexts. Only registering shows whether it has done so.
 	foundIn := found.Subject
 	isNew = isNew || serde.ContextOf(foundIn) != serde.ContextOf(subject.name)
 	if level != "" {
 		if err := changeLevel(s, subject, proposed, level, isNew); err != nil {
-			return err
+			return added, err
 		}
 	}
 	if isNew {
 		if found, err = subject.register(ctx, proposed); err != nil {
-			return err
+			return added, err
 		}
 		isNew = foundIn == "" || foundIn != found.Subject
 	}
-	if s.JSON {
-		return s.Value(addedSchema{a.Subject, found.Version, found.ID, proposed.Type, isNew})
-	}
-	outcome := "is already"
-	if isNew {
-		outcome = "was added as"
-	}
-	return s.Line("the %s schema %s version %d of %s, with id %d",
-		proposed.Type, outcome, found.Version, show.Text(a.Subject), found.ID)
+	return Added{a.Subject, found.Version, found.ID, proposed.Type, isNew}, nil
 }
 
 // changeLevel sets the level of a subject. The API cannot set it and register a schema atomically, so a new
@@ -80,12 +90,12 @@ func changeLevel(s *ops.Session, subject *subject, proposed sr.Schema, level sch
 		if err != nil && !serde.HasCode(err, sr.ErrSubjectNotFound) {
 			return err
 		}
-		result := checkResult{Subject: subject.name, Level: level}
+		result := Verdict{Subject: subject.name, Level: level}
 		if result.Reasons, err = subject.checkLocally(s.Context, proposed, level, versions); err != nil {
 			return err
 		}
 		if len(result.Reasons) > 0 {
-			return result.refusal()
+			return result.Refusal()
 		}
 	}
 	if err := subject.setLevel(s.Context, level); err != nil {

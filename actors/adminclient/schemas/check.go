@@ -14,6 +14,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/serde"
 )
@@ -26,7 +27,8 @@ type Check struct {
 	AllowNew      bool   // Accept a subject without versions. By default it counts as a mistyped name.
 }
 
-type checkResult struct {
+// Verdict is the result of a Check.
+type Verdict struct {
 	Subject    string       `json:"subject"`
 	Compatible bool         `json:"compatible"`
 	Level      schema.Level `json:"compatibility,omitempty"` // empty if the user may not see it
@@ -36,16 +38,15 @@ type checkResult struct {
 
 // Run returns nil only if the schema was checked and is compatible. The error lists the reasons otherwise.
 func (c *Check) Run(s *ops.Session) error {
-	result, err := c.check(s)
+	result, err := c.Result(s)
 	if err != nil {
 		return err
 	}
-	result.Reasons, result.Compatible = append([]string{}, result.Reasons...), len(result.Reasons) == 0
 	switch name := show.Text(c.Subject); {
 	case s.JSON:
-		return errors.Join(result.refusal(), s.Value(result))
+		return errors.Join(result.Refusal(), s.Value(result))
 	case !result.Compatible:
-		return result.refusal()
+		return result.Refusal()
 	case result.NewSubject:
 		return s.Line("the schema is valid, and would be the first version of %s", name)
 	case result.Level == schema.None:
@@ -55,8 +56,8 @@ func (c *Check) Run(s *ops.Session) error {
 	}
 }
 
-// refusal returns the reasons as an error, or nil if there are none.
-func (r *checkResult) refusal() error {
+// Refusal returns the reasons as an error, or nil if there are none.
+func (r *Verdict) Refusal() error {
 	if len(r.Reasons) == 0 {
 		return nil
 	}
@@ -64,7 +65,15 @@ func (r *checkResult) refusal() error {
 		r.Subject, cmp.Or(r.Level, "at its level"), strings.Join(r.Reasons, "\n  "))
 }
 
-func (c *Check) check(s *ops.Session) (result checkResult, err error) {
+// Result returns the verdict. An incompatible schema is no error.
+func (c *Check) Result(s *ops.Session) (Verdict, error) {
+	result, err := c.check(s)
+	result.Compatible = err == nil && len(result.Reasons) == 0
+	result.Reasons = append([]string{}, result.Reasons...)
+	return result, err
+}
+
+func (c *Check) check(s *ops.Session) (result Verdict, err error) {
 	ctx := s.Context
 	if result.Level, err = parseLevel(c.Compatibility); err != nil {
 		return result, err
@@ -88,8 +97,10 @@ func (c *Check) check(s *ops.Session) (result checkResult, err error) {
 		result.Reasons, err = subject.checkLocally(ctx, proposed, result.Level, versions)
 		return result, err
 	}
-	if result.Level, err = subject.level(ctx); err != nil && !isDenied(err) {
-		return result, err
+	if !s.Lacks(acl.DescribeConfigs, acl.Subject(subject.name)) {
+		if result.Level, err = subject.level(ctx); err != nil && !isDenied(err) {
+			return result, err
+		}
 	}
 	result.Reasons, err = subject.checkRemotely(c.withParams(ctx), proposed, result.Level, versions)
 	return result, err

@@ -113,7 +113,7 @@ func (d *Diff) text(ctx context.Context, subject *subject, side sr.Schema) (stri
 	}
 	var lines []string
 	for _, reference := range side.References {
-		lines = append(lines, "reference "+formatReference(reference))
+		lines = append(lines, "reference "+FormatReference(reference))
 	}
 	slices.Sort(lines)
 	return strings.Join(append(lines, pretty(side), ""), "\n"), nil

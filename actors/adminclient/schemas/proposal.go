@@ -74,7 +74,8 @@ func parseReference(text string) (sr.SchemaReference, error) {
 	return sr.SchemaReference{Name: parts[1], Subject: parts[2], Version: version}, err
 }
 
-func formatReference(r sr.SchemaReference) string {
+// FormatReference returns a reference as Proposal.References has it.
+func FormatReference(r sr.SchemaReference) string {
 	return fmt.Sprintf("%s=%s:%d", r.Name, r.Subject, r.Version)
 }
 

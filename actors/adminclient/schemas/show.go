@@ -127,7 +127,7 @@ func (v *shownSchema) printHeading(s *ops.Session) error {
 		field("used by", fmt.Sprintf("%s version %d", one.Subject, one.Version))
 	}
 	for _, one := range v.References {
-		field("reference", formatReference(one))
+		field("reference", FormatReference(one))
 	}
 	return s.Line("%s", b.String())
 }
