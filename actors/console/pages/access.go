@@ -85,7 +85,11 @@ func showAccess(v *pageRequest) (any, error) {
 
 func (v *pageRequest) accessTabs() {
 	quotas := v.path == "/access/quotas"
-	v.tabs = []entry{{"Users and ACLs", "/access", !quotas}, {"Quotas", "/access/quotas", quotas}}
+	roles := v.path == rolesPath || strings.HasPrefix(v.value("user"), acl.GroupPrefix)
+	v.tabs = []entry{
+		{"Users and ACLs", "/access", !quotas && !roles}, {"Roles", rolesPath, roles},
+		{"Quotas", "/access/quotas", quotas},
+	}
 }
 
 // everyPerson joins users, ACLs and memberships, by name.

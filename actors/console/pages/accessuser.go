@@ -19,6 +19,8 @@ func addUserPage() {
 			"delete":   {plan: planUserDeletion, do: deleteUser},
 			"rule":     {plan: planRule, do: addRule},
 			"remove":   {plan: planRuleRemoval, do: removeRules},
+			"join":     {plan: planJoin, do: joinRole},
+			"leave":    {plan: planLeave, do: leaveRole},
 		},
 	})
 }
@@ -30,6 +32,7 @@ type personShown struct {
 	person
 	Everybody, Self bool
 	List            list[access.Line]
+	Memberships     list[string]
 	Quotas          []access.Quota
 }
 
@@ -86,6 +89,9 @@ func showPerson(v *pageRequest) (any, error) {
 		textColumn("resource", "Resource", resource),
 		textColumn("host", "Host", func(line access.Line) string { return line.From }),
 		plainColumn[access.Line]("Actions"))
+	shown.Memberships = tableOf(v, "roles", p.Related,
+		textColumn("name", "Name", func(name string) string { return name }).byDefault(),
+		plainColumn[string]("Actions"))
 	shown.Self = !v.host.IsOpen() && access.NameOf(v.who.Principal) == p.Name
 	v.title = p.Name
 	if shown.Everybody {
@@ -166,16 +172,19 @@ func deleteUser(v *pageRequest) (flash, to string, err error) {
 	return "User " + name + " was deleted.", "/access", nil
 }
 
+// linesIn returns the lines of a text area that are not blank, without the spaces around them.
+func linesIn(text string) (lines []string) {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
 // rule is what the form says, and whether it is denied.
 func (v *pageRequest) rule() (one access.Purpose, deny bool) {
-	lines := func(field string) (names []string) {
-		for line := range strings.Lines(v.form.Get(field)) {
-			if line = strings.TrimSpace(line); line != "" {
-				names = append(names, line)
-			}
-		}
-		return names
-	}
+	lines := func(field string) []string { return linesIn(v.form.Get(field)) }
 	one = access.Purpose{
 		Who: v.value("user"), What: v.form.Get("what"), Names: lines("on"), Groups: lines("group"),
 		Transactions: lines("transaction"), Hosts: strings.Fields(v.form.Get("host")),

@@ -16,6 +16,7 @@ func load() {
 		addAccessPage()
 		addQuotasPage()
 		addUserPage()
+		addRolesPage()
 		addGroupPage()
 		addGroupsPage()
 		addTransactionPages()

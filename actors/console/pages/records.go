@@ -52,7 +52,7 @@ type recordsShown struct {
 }
 
 // recordsAsked is what the form above the records has. All of it stands in the address.
-type recordsAsked struct{ From, Partition, Key, Value, Header string }
+type recordsAsked struct{ From, Partition, Key, Value, Header, Where, Columns string }
 
 // previewBytes is what a list has of a key or a value.
 const previewBytes = 400
@@ -72,6 +72,7 @@ func showRecords(v *pageRequest) (any, error) {
 	shown := &recordsShown{Topic: name, Partitions: len(topic.Partitions), Asked: recordsAsked{
 		From: v.query.Get("from"), Partition: v.query.Get("partition"), Key: v.query.Get("key"),
 		Value: v.query.Get("value"), Header: v.query.Get("header"),
+		Where: strings.TrimSpace(v.query.Get("where")), Columns: strings.TrimSpace(v.query.Get("columns")),
 	}}
 	shown.HasRegistry, shown.Uncommitted = v.hasRegistry(), v.readsUncommitted()
 	if err := shown.find(v, topic); ops.IsMisuse(err) {
@@ -91,9 +92,14 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	query := search.Query{
 		Topic: r.Topic, Newest: from.Kind == ops.AtDefault, Filter: r.Asked.filter(),
 		Most: rowsOfPage, Cut: previewBytes, Registry: v.registryName(),
+		Where: r.Asked.Where, Columns: r.Asked.Columns,
 	}
 	if _, err := query.Filter.Compile(); err != nil {
 		return misuse("The filter does not work: %v", err)
+	}
+	titles, err := columnTitles(&query)
+	if err != nil {
+		return err
 	}
 	cursor, err := parseCursor(v.query.Get("at"))
 	if err != nil {
@@ -120,27 +126,36 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	if from.Kind == ops.AtEnd {
 		slices.Reverse(r.Rows) // the newest is on top
 	}
-	r.Lines, r.Headings = v.linesOf(r.Topic, r.Rows), recordHeadings(v, from)
+	r.Lines, r.Headings = v.linesOf(r.Topic, r.Rows), recordHeadings(v, from, titles)
 	return nil
 }
 
 // recordHeadings returns the headings of the records. A log can be read only from one of its ends, so the
-// time is the one column that sorts.
-func recordHeadings(v *pageRequest, from ops.Position) []heading {
+// time is the one column that sorts. The titles of the user's columns, if any, replace the
+// value and the headers.
+func recordHeadings(v *pageRequest, from ops.Position, titles []string) []heading {
 	sorted, reversed := "ascending", "newest"
 	if from.Kind == ops.AtDefault || from.Kind == ops.AtEnd {
 		sorted, reversed = "descending", "oldest"
 	}
-	link := linkWith(v.query, "from", reversed, "at", "live", undecodedParameter)
-	return []heading{
+	link := linkWith(v.query, "from", reversed, "at", "live", undecodedParameter, unevaluatedParameter)
+	headings := []heading{
 		{Title: "Timestamp", ID: "sort-time", Sorted: sorted, Link: link}, {Title: "Partition", Numeric: true},
-		{Title: "Offset", Numeric: true}, {Title: "Key"}, {Title: "Value"}, {Title: "Headers"},
+		{Title: "Offset", Numeric: true}, {Title: "Key"},
 	}
+	if len(titles) == 0 {
+		titles = []string{"Value", "Headers"}
+	}
+	for _, title := range titles {
+		headings = append(headings, heading{Title: title})
+	}
+	return headings
 }
 
 // paginate sets the address of the next step and the progress of the search.
 func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found search.Found, live bool) {
 	before, next := cursor.left(), r.trackUndecoded(v, found)
+	r.trackUnevaluated(v, found, next)
 	cursor.parts = slices.DeleteFunc(found.Parts, func(one search.Part) bool { return one.From >= one.Until })
 	r.Wait = found.Wait
 	if !live {
@@ -160,7 +175,7 @@ func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found sear
 		r.Runs, r.Wait = "live", max(r.Wait, backlogWait)
 	case live:
 		r.Runs, r.Wait = "live", max(r.Wait, liveWait)
-	case !r.Asked.filter().Any():
+	case !r.Asked.filter().Any() || r.Asked.Where != "":
 		r.Runs = "search"
 		if cursor.left() == before {
 			r.Wait = max(r.Wait, stuckWait)

@@ -82,6 +82,7 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 			}
 			all.Parts = append(all.Parts, found.Parts...)
 			all.Decodes, all.Undecoded = all.Decodes && found.Decodes, cmp.Or(all.Undecoded, found.Undecoded)
+			all.Unevaluated = cmp.Or(all.Unevaluated, found.Unevaluated)
 			all.Bytes += found.Bytes
 			all.Wait = max(all.Wait, found.Wait)
 		})
@@ -103,7 +104,12 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 func (v *pageRequest) searchAt(node int32, query search.Query) (found search.Found, err error) {
 	defer logPanic(&v.host.Log)
 	err = errors.New("the search has failed; the log of this node says why") // A panic leaves this result.
-	return v.host.Search(v.ctx, v.who, node, query)
+	hasExpressions := query.Where != "" || query.Columns != ""
+	found, err = v.host.Search(v.ctx, v.who, node, query)
+	if err == nil && hasExpressions && !found.Evaluates {
+		err = errors.New("its version knows neither Where nor Columns; chronik-server read has both")
+	}
+	return found, err
 }
 
 // settleParts deals with what could not be read: a leader that has moved is found by the next step, and what

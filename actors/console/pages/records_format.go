@@ -20,6 +20,7 @@ type recordRow struct {
 	Key       bytesShown
 	Value     bytesShown
 	Headers   []headerShown
+	Cells     []cellShown
 
 	MoreHeaders bool // The record has more headers than a search returns.
 }
@@ -46,7 +47,7 @@ type bytesShown struct {
 func rowOf(topic string, hit *search.Hit, decoder recordDecoder) recordRow {
 	row := recordRow{
 		Topic: topic, Partition: hit.Partition, Offset: hit.Offset, Time: time.UnixMilli(hit.Time),
-		MoreHeaders: hit.Short,
+		MoreHeaders: hit.Short, Cells: cellsOf(hit),
 	}
 	row.Key, row.Value = decoder.inLine(hit)
 	for _, one := range hit.Headers {

@@ -78,8 +78,9 @@ func (v *pageRequest) inSession(work func(*ops.Session) error) error {
 			}
 			return client, err
 		},
-		LoginOf: func(string) string { return "" }, // The console's connections do not use SASL.
-		May:     func(operation acl.Operation, on acl.Resource) bool { return v.host.May(v.who, operation, on) },
+		Registry: v.registry,
+		LoginOf:  func(string) string { return "" }, // The console's connections do not use SASL.
+		May:      func(operation acl.Operation, on acl.Resource) bool { return v.host.May(v.who, operation, on) },
 	}
 	err := work(s)
 	for _, client := range extra {

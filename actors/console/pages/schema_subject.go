@@ -18,6 +18,7 @@ import (
 type subjectShown struct {
 	Name, Compatibility, Topic string
 
+	CanAdd       bool // The registry is the built-in one.
 	Version, ID  int
 	IsLatest     bool
 	Schema       schemaShown
@@ -67,6 +68,7 @@ func showSubject(v *pageRequest) (any, error) {
 		Name: name, Topic: v.topicOfSubject(name), Version: found.Version, ID: found.ID,
 		IsLatest: found.Version >= versions[len(versions)-1], Schema: schemaOf(found.Schema, serde.ContextOf(name)),
 	}
+	shown.CanAdd = v.checkChangeableRegistry() == nil
 	shown.Compatibility, err = v.compatibility(client, name)
 	v.noteMissing("The compatibility level", err)
 	shown.ReferencedBy = tableOf(v, "referrers", v.referrers(client, name, found.Version))

@@ -18,14 +18,19 @@ func addSchemaPages() {
 	add(page{name: "schema_subject", path: "/schemas/subjects/{subject}", show: showSubject})
 	add(page{name: "schema_diff", path: "/schemas/subjects/{subject}/diff", show: showSchemaDiff})
 	add(page{name: "schema_id", path: "/schemas/ids/{id}", show: showSchemaID})
+	add(page{
+		name: "schema_add", path: addSchemaPath, title: "Add a schema", show: showSchemaForm,
+		does: map[string]action{"add": {plan: planSchema, do: addSchema}},
+	})
 }
 
 // subjectsShown is a table of all subjects, or of those that belong to Topic.
 type subjectsShown struct {
-	NoRegistry bool
-	External   string // The URL of the registry, unless it is the built-in one.
-	Topic      string
-	List       list[subjectRow]
+	NoRegistry   bool
+	External     string // The URL of the registry, unless it is the built-in one.
+	Topic        string
+	ValueSubject string // The usual subject for the values of Topic.
+	List         list[subjectRow]
 }
 
 // subjectRow has details only if it is on the page that is shown.
@@ -59,6 +64,7 @@ func (v *pageRequest) subjectTable(topic string) (*subjectsShown, error) {
 	default:
 		shown.External = name
 	}
+	shown.ValueSubject = v.subjectPrefix(topic) + "value"
 	client, err := v.registry()
 	if err != nil {
 		return nil, err
@@ -89,9 +95,13 @@ func (v *pageRequest) subjectNames(client *sr.Client, topic string) ([]string, e
 	if topic == "" {
 		return client.Subjects(v.ctx)
 	}
-	prefix := serde.Qualify(console.SchemaValidation(v.host.Env.Image().Topic(topic)).Context, topic+"-")
-	names, err := client.Subjects(sr.WithParams(v.ctx, sr.SubjectPrefix(prefix)))
+	names, err := client.Subjects(sr.WithParams(v.ctx, sr.SubjectPrefix(v.subjectPrefix(topic))))
 	return slices.DeleteFunc(names, func(name string) bool { return v.topicOfSubject(name) != topic }), err
+}
+
+// subjectPrefix returns the beginning of the subjects that are named after a topic.
+func (v *pageRequest) subjectPrefix(topic string) string {
+	return serde.Qualify(console.SchemaValidation(v.host.Env.Image().Topic(topic)).Context, topic+"-")
 }
 
 func (v *pageRequest) fillSubject(client *sr.Client, row *subjectRow) (err error) {

@@ -212,6 +212,8 @@ func TestAnExternalRegistry(t *testing.T) {
 		if requests.Load() > 160 {
 			t.Errorf("two pages took %d requests, want only those for their rows", requests.Load())
 		}
+		b.shows("/schemas/subjects/subject-1", 200, "!/schemas/add")
+		teller(t, b, "/schemas/add")("does not change an external registry", "again", `do=add&subject=fresh&schema="int"`)
 		c.create("invoices", 3)
 		for partition := range 3 {
 			b.post(invoices, "do", "write", "partition", fmt.Sprint(partition), "value", "4711", "value-subject", "long")

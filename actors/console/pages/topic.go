@@ -7,15 +7,17 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/topics"
 	"github.com/chronik-go/chronik/actors/adminclient/transactions"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // The paths of a topic's tabs below /topics/NAME.
 const (
-	overviewTab = ""
-	recordsTab  = "/records"
-	groupsTab   = "/groups"
-	schemasTab  = "/schemas"
-	configsTab  = "/configs"
+	overviewTab    = ""
+	recordsTab     = "/records"
+	groupsTab      = "/groups"
+	schemasTab     = "/schemas"
+	configsTab     = "/configs"
+	permissionsTab = "/permissions"
 )
 
 func addTopicPage() {
@@ -28,6 +30,7 @@ func addTopicPage() {
 	add(page{name: "topic", path: path, every: every, show: showTopic, does: changes})
 	add(page{name: "groups", path: path + groupsTab, every: every, show: showTopicGroups})
 	add(page{name: "topic_configs", path: path + configsTab, show: showTopicConfigs, does: changes})
+	add(page{name: "topic_permissions", path: path + permissionsTab, show: showTopicPermissions})
 }
 
 // topicTabs gives the page the title and the tabs of a topic, whose name has passed checkTopic.
@@ -37,6 +40,9 @@ func (v *pageRequest) topicTabs(topic, current string) {
 	v.tabs = []entry{
 		tab("Overview", overviewTab), tab("Records", recordsTab), tab("Consumer groups", groupsTab),
 		tab("Schemas", schemasTab), tab("Configuration", configsTab),
+	}
+	if v.host.May(v.who, acl.Describe, acl.Cluster) {
+		v.tabs = append(v.tabs, tab("Permissions", permissionsTab))
 	}
 }
 

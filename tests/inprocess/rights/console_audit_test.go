@@ -1,10 +1,13 @@
 package rights
 
 import (
+	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/config"
 )
 
 func TestAPermittedPageCausesNoRefusal(t *testing.T) {
@@ -21,6 +24,8 @@ func TestAPermittedPageCausesNoRefusal(t *testing.T) {
 		{"/nodes", describes},
 		{"/plan", describes},
 		{"/access/users/{user}", describes},
+		{"/access/roles", describes},
+		{"/topics/{topic}/permissions", "Describe Topic, Describe Cluster"},
 	} {
 		t.Run(test.path+" "+test.rights, func(t *testing.T) {
 			onHTTPNode(t, requireLogin, func(n *node, log *nodeLog) {
@@ -42,6 +47,24 @@ func TestOnlyAPageThatWasAskedForIsAuditedAsRefused(t *testing.T) {
 		log.expect(false, `"refusal"`, ann)
 		n.expect(user, "GET /nodes", "", 403)
 		log.expect(true, `"refusal"`, ann)
+	})
+}
+
+func TestSchemasAndRolesAreAuditedWithTheConsoleUser(t *testing.T) {
+	withBoth := func(c *config.Config) {
+		requireLogin(c)
+		c.Registry.Bind = config.On
+	}
+	onHTTPNode(t, withBoth, func(n *node, log *nodeLog) {
+		user := n.session(distant)
+		addSchema := "again=" + url.QueryEscape(`do=add&subject=counts&schema="int"`)
+		n.expect(user, "POST /schemas/add", addSchema, 403)
+		log.expect(true, `"refusal"`, ann, "counts")
+		n.permit(ann, everything())
+		n.expect(user, "POST /schemas/add", addSchema, 303)
+		log.expect(true, `"change"`, ann, "counts")
+		n.expect(user, "POST /access/roles", "again="+url.QueryEscape("do=join&role=billing&users=kim"), 303)
+		log.expect(true, `"change"`, ann, "billing", "kim")
 	})
 }
 
