@@ -252,7 +252,13 @@ func (a *Actor) onShardsOpened(c *kit.Context, m disks.Opened) {
 	if a.phase != opening {
 		return // The node was stopped meanwhile.
 	}
-	a.node.shards, a.node.process.IsEmpty = m.Shards, m.Shards.Home().Dir.Fresh()
+	a.node.shards = m.Shards
+	dir, process := m.Shards.Home().Dir, a.node.process
+	process.IsEmpty, process.IsDamaged = dir.Fresh(), dir.Fresh() && dir.Replaced() != ""
+	process.IsRetry = a.attempts != nil && a.attempts.obstacle != nil && a.attempts.hasOpened
+	if a.attempts != nil {
+		a.attempts.hasOpened = true
+	}
 	m.Shards.Assign(image.MetadataGroup, 0, m.Shards.Home())
 	a.phase = joining
 	if err := a.node.prepare(c); err != nil {
@@ -467,7 +473,9 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 		a.logError(c, err, "node cannot start")
 	}
 	a.phase, a.err = failed, err
-	a.node.recordEnd(err)
+	if !retries || a.attempts.failures == 1 {
+		a.node.recordEnd(err)
+	}
 	a.node.publish(err)
 	if a.alive(c, nameRaft) {
 		c.Stop(c.Self().Child(nameRaft))

@@ -35,7 +35,8 @@ func (r *resources) collectEvents(c *kit.Context) {
 			if e.Hung {
 				verb = "hung"
 			}
-			failed := events.OfNode(events.ActorFailed, node, "has stopped an actor that %s, of the kind %s", verb, e.Kind)
+			failed := events.OfNode(events.ActorFailed, node, "has stopped an actor that %s, of the kind %s",
+				verb, e.Kind)
 			failed.Count = 1
 			recorder.Record(failed.Because("its log says why"))
 		}

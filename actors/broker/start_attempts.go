@@ -55,6 +55,7 @@ type attempts struct {
 	loggedAt     time.Time
 	abandoned    bool // the children of the failed attempt are being stopped
 	hastened     bool // the current backoff has been shortened
+	hasOpened    bool // an attempt has opened the data directory, and so has recorded its start
 	hopeless     bool // the start has failed, and is not repeated
 	next         kit.Reminder
 }

@@ -15,5 +15,6 @@ func SetEventReader(h *Host, reader eventlog.Reader) { h.events = reader }
 
 // Events returns the events that a query selects, as far as who may see them.
 func Events(ctx context.Context, h *Host, who Person, query events.Query) events.Report {
-	return h.events.Read(ctx, query, func(resource acl.Resource) bool { return h.May(who, acl.Describe, resource) })
+	mayDescribe := func(resource acl.Resource) bool { return h.May(who, acl.Describe, resource) }
+	return h.events.Read(ctx, query, mayDescribe)
 }

@@ -36,6 +36,7 @@ type Phase string
 const (
 	Begins  Phase = "begins"
 	Worsens Phase = "worsens"
+	Eases   Phase = "eases"
 	Ends    Phase = "ends"
 )
 
@@ -48,7 +49,8 @@ const (
 
 // OfNode returns an event whose text continues "node N".
 func OfNode(kind Kind, node int32, format string, values ...any) Event {
-	return Event{Kind: kind, Text: fmt.Sprintf("node %d ", node) + fmt.Sprintf(format, values...), Nodes: []int32{node}}
+	text := fmt.Sprintf("node %d ", node) + fmt.Sprintf(format, values...)
+	return Event{Kind: kind, Text: text, Nodes: []int32{node}}
 }
 
 // Because returns the event with a cause.
@@ -135,6 +137,10 @@ func (e *Event) bounded() Event {
 	}
 	copied.addSubjects(e)
 	return copied
+}
+
+func sharesName(a, b []string) bool {
+	return slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
 }
 
 func withSorted[T cmp.Ordered](list []T, value T) []T {

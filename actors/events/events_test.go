@@ -33,6 +33,21 @@ func TestThePartsOfAGradualEventAreGathered(t *testing.T) {
 	}
 }
 
+func TestRetentionNamesEveryTopic(t *testing.T) {
+	r, _ := newRecorder()
+	for topic := range 250 {
+		r.Record(Event{Kind: RecordsExpired, Count: 1, Topics: []string{fmt.Sprint("t", topic)}})
+	}
+	taken, _ := r.Take(true)
+	merged := Merge(slices.Concat(taken, taken))
+	for topic, want := range map[string]int{"t0": 1, "t249": 1, "other": 0} {
+		query := Query{Topic: topic}
+		if got := slices.DeleteFunc(slices.Clone(merged), func(e Event) bool { return !query.Matches(&e) }); len(got) != want {
+			t.Errorf("%s: got %d events", topic, len(got))
+		}
+	}
+}
+
 func TestAFloodOfOneKindIsBoundedAndLeavesTheOthers(t *testing.T) {
 	r, _ := newRecorder()
 	for group := range 100_000 {

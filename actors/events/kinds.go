@@ -68,6 +68,9 @@ const (
 	ShardMoved         Kind = "shard-moved"
 	QuorumReplaced     Kind = "quorum-replaced"
 	RecordsRepaired    Kind = "records-repaired"
+	FileReplaced       Kind = "file-replaced"
+	RecordsSetAside    Kind = "records-set-aside"
+	IDsExpired         Kind = "transactional-ids-expired"
 	TopicChanged       Kind = "topic-changed"
 	RecordsExpired     Kind = "records-expired"
 	TransactionTimeout Kind = "transaction-timeout"
@@ -108,12 +111,17 @@ var Occurrences = []Definition{
 		Traits: Warning | SeenByAll | Gradual},
 	{Kind: RecordsRepaired, Means: "damaged records were fetched again", Unit: "offset",
 		Traits: Warning | Gradual},
+	{Kind: FileReplaced, Means: "a scrub has found a damaged file, and writes it again", Unit: "file",
+		Traits: Warning | Gradual},
+	{Kind: RecordsSetAside, Means: "a node has saved the records of a partition that the cluster does not know",
+		Unit: "partition", Traits: Warning | Gradual},
 	{Kind: TopicChanged, Means: "topics were created, deleted, enlarged or configured",
-		Traits: SeenByAll | Routine | OfTopics},
+		Traits: SeenByAll | Gradual | Routine | OfTopics},
 	{Kind: RecordsExpired, Means: "retention has deleted records", Unit: "offset",
 		Traits: Gradual | Routine | OfTopics},
 	{Kind: TransactionTimeout, Means: "a transaction was aborted after its timeout", Unit: times,
 		Traits: Warning | Routine},
+	{Kind: IDsExpired, Means: "unused transactional ids were forgotten", Traits: Routine},
 	{Kind: MemberExpelled, Means: "a member was removed from its group after a timeout", Unit: "member",
 		Traits: Warning | Gradual | Routine},
 	{Kind: GroupRebalanced, Means: "a group has rebalanced; the first cause is named", Unit: "cause",

@@ -80,6 +80,9 @@ func Merge(all []Event) (merged []Event) {
 			return e.Time.Sub(merged[at].Time) > sameTime
 		})
 		same := slices.IndexFunc(candidates, func(at int) bool {
+			if e.Kind.Define().Traits&OfTopics != 0 && !sharesName(merged[at].Topics, e.Topics) {
+				return false
+			}
 			if isShared {
 				return !slices.ContainsFunc(e.SeenBy, func(node int32) bool {
 					return slices.Contains(merged[at].SeenBy, node)

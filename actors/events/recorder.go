@@ -55,6 +55,10 @@ func (r *Recorder) add(e *Event, now time.Time) (isNew bool) {
 	}
 	definition, identity := e.Kind.Define(), e.identity()
 	isGradual := definition.Traits&Gradual != 0
+	if full := r.byIdentity[identity]; full != nil && definition.Traits&OfTopics != 0 &&
+		len(full.Topics) == maxNames && !sharesName(full.Topics, e.Topics) {
+		delete(r.byIdentity, identity) // The owner of each topic has to find its event.
+	}
 	if r.byIdentity[identity] == nil && (r.counts[e.Kind] >= perMinute || len(r.pending) >= maxPending) {
 		e.Text, e.Cause, e.Key = "many more of this kind: "+definition.Means, "", ""
 		identity, isGradual = string(e.Kind)+string(e.Phase), true
@@ -91,8 +95,9 @@ func (r *Recorder) Take(all bool) (taken []Event, next time.Duration) {
 			}
 			return false
 		}
-		taken = append(taken, p.Event)
-		delete(r.byIdentity, p.identity)
+		if taken = append(taken, p.Event); r.byIdentity[p.identity] == p {
+			delete(r.byIdentity, p.identity)
+		}
 		return true
 	})
 	return taken, next

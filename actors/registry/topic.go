@@ -41,7 +41,7 @@ func topicProblem(format string, args ...any) problem {
 func (p problem) withoutReads() problem { return problem{reason: p.reason, stopsReads: true} }
 
 func (a *Actor) findProblem() problem {
-	const restore = "delete the topic and restore or import it"
+	const restore = "set deletion.protection=false on the topic, delete it, and restore or import it"
 	log, recorded := &a.log, recordedTopicID(a.image)
 	switch {
 	case a.topic != nil && a.topic.Configs[kafkaconfig.RestorePending] != "":

@@ -32,9 +32,9 @@ func atTerminal(t *testing.T, sh shell, line string, redirected bool) (int, stri
 		t.Fatal(err)
 	}
 	fmt.Fprintln(keyboard, "n")
-	p := process{args: strings.Fields(line), environ: sh.environ, stdin: terminal, stdout: io.Discard, stderr: terminal}
+	p := process{args: strings.Fields(line), environ: sh.environ, stdin: terminal, stdout: terminal, stderr: terminal}
 	if redirected {
-		p.stderr = io.Discard
+		p.stdout = io.Discard
 	}
 	status := run(p)
 	terminal.Close()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -275,6 +276,10 @@ func (a *actor) noteFailure(c *kit.Context, j *job) bool {
 		c.Log().Error().Err(err).Msg("cannot check or repair a file")
 	case failures == 1 && j.damaged != nil:
 		c.Log().Warn().Err(err).Msg("found a damaged file; replacing it")
+		c.Publish(events.Event{
+			Kind: events.FileReplaced, Text: "a scrub writes damaged files again", Count: 1,
+			Cause: "the disk has changed them; the log names them",
+		})
 	}
 	return true
 }

@@ -14,7 +14,9 @@ import (
 )
 
 func addEventsPage() {
-	add(page{name: "events", path: "/events", title: "Events", place: 5, every: 5 * time.Second, show: showEvents})
+	add(page{
+		name: "events", path: "/events", title: "Events", place: 5, every: 5 * time.Second, show: showEvents,
+	})
 }
 
 const (

@@ -33,7 +33,8 @@ func (d *diagnosis) add(one Alarm) *Alarm {
 
 // addForNode adds an alarm whose text continues "node N".
 func (d *diagnosis) addForNode(kind events.Kind, node int32, text string) *Alarm {
-	return d.add(AlarmOf(kind, node).Saying(fmt.Sprintf("%s/%d", kind, node), fmt.Sprintf("node %d %s", node, text)))
+	key := fmt.Sprintf("%s/%d", kind, node)
+	return d.add(AlarmOf(kind, node).Saying(key, fmt.Sprintf("node %d %s", node, text)))
 }
 
 // naming returns the alarms that name at least one of the nodes.

@@ -54,7 +54,8 @@ func EventParameters(query events.Query) url.Values {
 }
 
 func parseEventQuery(values url.Values) (query events.Query, err error) {
-	query = events.Query{Topic: values.Get("topic"), Group: values.Get("group"), Kind: events.Kind(values.Get("kind"))}
+	query.Topic, query.Group = values.Get("topic"), values.Get("group")
+	query.Kind = events.Kind(values.Get("kind"))
 	for name, at := range map[string]*time.Time{"since": &query.Since, "until": &query.Until} {
 		if values.Has(name) && at.UnmarshalText([]byte(values.Get(name))) != nil {
 			return query, errors.New(name + ": is no time in the form 2026-12-24T10:30:05Z")

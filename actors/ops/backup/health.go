@@ -263,13 +263,9 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	return health
 }
 
-const incomplete = "the last backup is not complete: "
-
-// IsOutsideBucket reports whether one of Health.Problems names its own cause, which need not be the bucket.
-// Problems are texts, since they come from other nodes too.
-func IsOutsideBucket(problem string) bool {
-	return strings.HasPrefix(problem, incomplete) || strings.Contains(problem, " no leader")
-}
+// IsOutsideBucket reports whether the cause of one of Health.Problems is a missing leader. Problems are
+// texts, since they come from other nodes too.
+func IsOutsideBucket(problem string) bool { return strings.Contains(problem, " no leader") }
 
 // backupProblems says what is wrong with the newest backup. A node that has just started gives the schedule
 // time for its first one.
@@ -284,7 +280,7 @@ func (a *Actor) backupProblems(now time.Time) (problems []string) {
 		return problems
 	}
 	for _, unsaved := range m.Newest.Unsaved {
-		problems = append(problems, incomplete+unsaved)
+		problems = append(problems, "the last backup is not complete: "+unsaved)
 	}
 	problems = append(problems, m.damage()...)
 	age := now.Sub(m.Newest.Time)

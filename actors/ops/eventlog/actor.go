@@ -38,6 +38,8 @@ type Options struct {
 // Process is what all instances of the actor share, from the start of a node to its end.
 type Process struct {
 	Began      time.Time
+	IsRetry    bool        // of a start that has failed, which is recorded already
+	IsDamaged  bool        // the files of the data directory were set aside
 	IsEmpty    bool        // the data directory belonged to no cluster then
 	IsStopping atomic.Bool // in order
 	isRecorded atomic.Bool // the start
@@ -80,9 +82,12 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	if process := a.options.Process; !process.isRecorded.Swap(true) {
+	if process := a.options.Process; !process.isRecorded.Swap(true) && !process.IsRetry {
 		started := events.OfNode(events.NodeStarted, a.options.Node, "has started")
 		switch stop := a.store.takeLastStop(); {
+		case process.IsDamaged:
+			started = events.OfNode(events.NodeCrashed, a.options.Node, "has started without its data").
+				Because("its files are damaged, so it copies everything from the other nodes")
 		case process.IsEmpty:
 			started.Text += " with an empty data directory"
 		case stop == orderlyStop:
@@ -123,7 +128,7 @@ func (a *Actor) flush(c *kit.Context, all bool) {
 	a.sendCopies(slices.DeleteFunc(slices.Clone(taken), func(e events.Event) bool {
 		return e.Kind.Define().IsSeenByAll()
 	}))
-	a.save(c, taken)
+	a.save(c, taken, all)
 }
 
 // writeLine uses the level info for faults too, since the part that has met one logs its own warning.
@@ -166,12 +171,13 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 		c.Log().Warn().Err(err).Int32("peer", m.From).Msg("cannot decode the events of another node")
 		return
 	}
-	a.save(c, list)
+	a.save(c, list, false)
 }
 
-// save leaves the reserve of a full disk to the WAL. What it cannot write is tried again with the next event.
-func (a *Actor) save(c *kit.Context, list []events.Event) {
-	if a.unwritten = append(a.unwritten, list...); len(list) > 0 && !a.options.LacksSpace() {
+// save leaves the reserve of a full disk to the WAL, until the node stops. What it cannot write is tried
+// again with the next event.
+func (a *Actor) save(c *kit.Context, list []events.Event, isLast bool) {
+	if a.unwritten = append(a.unwritten, list...); isLast || len(list) > 0 && !a.options.LacksSpace() {
 		var err error
 		if a.unwritten, err = a.store.append(c.Now(), a.unwritten); err != nil {
 			c.Log().Debug().Err(err).Msg("cannot write events; they stay in memory")

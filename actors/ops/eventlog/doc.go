@@ -17,7 +17,7 @@
 //
 // # Files
 //
-//	events/faults-MILLISECONDS.v1.jsonl    an events.Event on each line; the name has the time of the first write
+//	events/faults-MILLISECONDS.v1.jsonl    an events.Event on each line, from that time on
 //	events/routine-MILLISECONDS.v1.jsonl   the same, for the kinds with the trait Routine
 //	events/stopped                         is there from an orderly stop until the next start
 //

@@ -21,7 +21,9 @@ type Reader struct {
 }
 
 // Read returns the events that a query selects, as far as a user may describe what they are about.
-func (r Reader) Read(ctx context.Context, query events.Query, mayDescribe func(acl.Resource) bool) events.Report {
+func (r Reader) Read(
+	ctx context.Context, query events.Query, mayDescribe func(acl.Resource) bool,
+) events.Report {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	nodes := []int32{r.Node}

@@ -107,6 +107,7 @@ type Actor struct {
 	transfers    pendingTransfers
 	expiring     map[wal.GroupID]events.Event // the deletions that the last retention sweep has proposed
 
+	linked      map[int32]time.Time // by node: when its link last came up
 	knownRoutes map[int32]route
 	paths       map[int32]int32 // by node: the neighbour that delivered its last announcement
 

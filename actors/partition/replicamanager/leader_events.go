@@ -3,6 +3,7 @@ package replicamanager
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -13,9 +14,12 @@ import (
 // This file publishes the changes of leaders and of the ISR. Every node learns of each one. A node says
 // nothing of its own loss, since it may learn of that much later.
 
+// catchUpTime is how long the leaderships of a node whose link has come up may be old news.
+const catchUpTime = 2 * time.Second
+
 // publishLeaderChange follows the election of a leader on another node than the one before.
 func (a *Actor) publishLeaderChange(topic *image.Topic, index, from, to int32) {
-	if from == a.options.NodeID {
+	if from == a.options.NodeID || a.context.Now().Sub(a.linked[to]).Abs() < catchUpTime {
 		return
 	}
 	e := events.OfNode(events.LeadersMoved, from, "has lost leaderships to other nodes")
@@ -52,7 +56,8 @@ func (a *Actor) troubleOf(node int32) string {
 	return ""
 }
 
-// publishISRChange compares two reports of one leader, since a new leader starts as the only member of its ISR.
+// publishISRChange compares two reports of one leader, since a new leader starts as the only member of its
+// ISR.
 func (a *Actor) publishISRChange(tracked *trackedPartition, before, next *partition.Leadership) {
 	topic := a.followed[tracked.topic]
 	if topic == nil || next.InSync == nil {

@@ -249,6 +249,10 @@ func (a *Actor) onAnnounce() {
 func (a *Actor) onUp(c *kit.Context, m link.Up) {
 	a.links.Note(m.Node, true)
 	a.noteLink(c, m.Node, true)
+	if a.linked == nil {
+		a.linked = map[int32]time.Time{}
+	}
+	a.linked[m.Node] = c.Now()
 	a.exchangeFullSyncs(m.Node)
 	a.syncIndirect()
 	a.recountLed(c, m.Node)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -89,6 +90,9 @@ func (a *Actor) finishUnknownGroup(c *kit.Context, err error) {
 	} else if u.copy.Dir != "" {
 		c.Log().Warn().Str("kept", u.copy.Dir).
 			Msg("saved the records of an unknown partition; remove them once nobody needs them")
+		saved := events.OfNode(events.RecordsSetAside, a.options.NodeID, "has set aside the records of partitions")
+		saved.Count = 1
+		c.Publish(saved.Because("the metadata does not know them; its log names the folders"))
 	}
 	if err == nil && !a.isNamed(u.queue[0]) {
 		a.removeGroup(a.shardOf(u.queue[0]), u.queue[0], kit.Address{})

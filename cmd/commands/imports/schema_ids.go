@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
@@ -58,7 +59,8 @@ func (r *run) planSchemaIDs(ctx context.Context) error {
 		return nil
 	}
 	return fmt.Errorf("%s. Nothing was copied. Delete the topic %s of the new cluster and the records that "+
-		"use its schemas, or import with --except %[2]s if no imported topic has such ids", finding, registry.Topic)
+		"use its schemas, or import with --except %[2]s if no imported topic has such ids. %s", finding,
+		registry.Topic, systemtopics.Advice(registry.Topic))
 }
 
 // readSchemas returns the state of the cluster's schema registry, or nil if it has no topic.

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -51,24 +54,34 @@ func (c *Check) checkProduction(
 	for i := range problems {
 		problems[i].Reason += remedies[problems[i].Key]
 	}
+	if err != nil && c.namesCluster() {
+		return append(problems, config.Problem{Reason: notes[0]}), nil
+	}
 	return problems, notes
+}
+
+func (c *Check) namesCluster() bool {
+	return len(c.Server) > 0 || c.Profile != nil || c.AdminURL != nil || c.CommandConfig != nil
 }
 
 // clusterSettings returns the settings of the cluster that a flag names, or else of the cluster to which the
 // data directory belongs. A node that has never run has none.
 func (c *Check) clusterSettings(s *session.Session, file *config.Config) ([]policy.Entry, error) {
 	s.Stdin = nil // A check asks for no password.
-	if len(c.Server) > 0 || c.Profile != nil || c.AdminURL != nil || c.CommandConfig != nil {
+	if c.namesCluster() {
 		cluster, err := askNode(s, s.Node)
 		return entriesOf(cluster), err
 	}
 	clusterID := storedProperty(file.DataDir, "cluster.id")
-	if clusterID == "" {
+	_, unreadable := os.ReadFile(filepath.Join(file.DataDir, "meta.properties"))
+	if clusterID == "" && !errors.Is(unreadable, fs.ErrPermission) {
 		return nil, nil
 	}
 	cluster, err := askNode(s, func() (*nodeapi.Client, error) { return s.NodeOf(file) })
-	if err == nil && cluster.ClusterID == clusterID {
+	if err == nil && (cluster.ClusterID == clusterID || clusterID == "") {
 		return entriesOf(cluster), nil
+	} else if clusterID == "" {
+		return nil, unreadable
 	}
 	// The node is stopped, or requires a login, as it must in production.
 	for attempt := 1; ; attempt++ {

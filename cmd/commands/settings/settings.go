@@ -47,8 +47,9 @@ func sourceOf(path string, environ []string, line *kong.Context) (config.Source,
 
 // startable loads a configuration as a start does, and checks it with OverlookedData.
 func startable(source config.Source, kafkaEnv bool) (settings config.Config, notes []string, err error) {
+	source.Asking = true // A check may not see the data directory, whose cluster may have users.
 	warnings, err := convert.Environment(&source, kafkaEnv)
-	if err != nil {
+	if source.Asking = false; err != nil {
 		return settings, nil, err
 	}
 	settings, notes, err = config.Load(source)

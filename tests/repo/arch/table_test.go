@@ -14,9 +14,9 @@ var layers = []string{
 	"actors/request",
 	"actors/coordinator", "actors/registry",
 	"actors/login", "actors/quota", "actors/audit",
-	"actors/partition", "actors/metadata", "actors/config", "actors/events",
+	"actors/partition", "actors/metadata", "actors/config",
 	"raftactor", "storage",
-	"actors/kit", "actors/memnet",
+	"actors/events", "actors/kit", "actors/memnet",
 	"internal", "schema", "protocol", "internal/progress",
 }
 

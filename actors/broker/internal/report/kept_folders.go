@@ -53,6 +53,6 @@ func (r *Reporter) keptFolderAlarms() []admin.Alarm {
 	}
 	alarm := admin.AlarmOf(events.Erasure, r.Node)
 	alarm.Advice = "delete them when you need nothing from them, or move them away; " + alarm.Advice
-	return alarm.For(fmt.Sprintf("node %d has set-aside files that are older than storage.erase_after, and may hold "+
-		"deleted records: %s", r.Node, *folders))
+	return alarm.For(fmt.Sprintf("node %d has set-aside files that are older than storage.erase_after, "+
+		"and may hold deleted records: %s", r.Node, *folders))
 }

@@ -29,12 +29,13 @@ func (r *Reporter) watchMetadata() {
 		return
 	}
 	before, after := w.image, r.Current.Image()
-	if before != nil && controller != w.controller && (controller == r.Node || w.controller != r.Node) {
+	isCurrent := before != nil && (now.Sub(w.known).Abs() < maxRoundGap || controller == r.Node)
+	if isCurrent && controller != w.controller && w.controller != r.Node {
 		changed := events.OfNode(events.ControllerChanged, controller, "is the controller now")
 		changed.Key = fmt.Sprint(controller)
 		r.Events.Record(changed.Because(fmt.Sprintf("it has taken over from node %d", w.controller)))
 	}
-	if before != nil && before != after && (now.Sub(w.known).Abs() < maxRoundGap || controller == r.Node) {
+	if isCurrent && before != after {
 		compareNodes(before, after, r.Events.Record)
 		compareTopics(before, after, r.Events.Record)
 	}

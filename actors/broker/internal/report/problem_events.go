@@ -33,6 +33,7 @@ type openProblem struct {
 	since      time.Time
 	rounds     int
 	isRecorded bool
+	isOlder    bool // than this process, perhaps
 }
 
 // ExpectProblems makes the next rounds look for changed problems. Any goroutine may call it.
@@ -46,7 +47,8 @@ func (r *Reporter) watchProblems() {
 	} else if w.skipped < quietRounds+r.Current.Image().PartitionCount()/partitionsPerRound {
 		return
 	}
-	if w.skipped = 0; r.state.Load().NotReady == nil && w.update(r.diagnosed().Alarms, r.Now(), r.Events.Record) {
+	w.skipped = 0
+	if r.state.Load().NotReady == nil && w.update(r.diagnosed().Alarms, r.Now(), r.Events.Record) {
 		r.ExpectProblems()
 	}
 }
@@ -60,7 +62,7 @@ func (w *problemWatch) update(alarms []admin.Alarm, now time.Time, record func(e
 		if w.open[key] != nil {
 			continue
 		}
-		problem := cmp.Or(before[key], &openProblem{alarm: alarm, since: now})
+		problem := cmp.Or(before[key], &openProblem{alarm: alarm, since: now, isOlder: before == nil})
 		w.open[key], problem.rounds = problem, problem.rounds+1
 		delete(before, key)
 		switch {
@@ -69,17 +71,27 @@ func (w *problemWatch) update(alarms []admin.Alarm, now time.Time, record func(e
 			waits = true
 		case !problem.isRecorded:
 			problem.alarm, problem.isRecorded = alarm, true
-			record(problemEvent(&alarm, events.Begins, problem.since))
-		case slices.Index(admin.Costs, alarm.Cost) < slices.Index(admin.Costs, problem.alarm.Cost):
+			begins := problemEvent(&alarm, events.Begins, problem.since)
+			if problem.isOlder {
+				begins.Cause = "it was there when the node that has seen it started"
+			}
+			record(begins)
+		case alarm.Cost != problem.alarm.Cost:
+			phase := events.Eases
+			if slices.Index(admin.Costs, alarm.Cost) < slices.Index(admin.Costs, problem.alarm.Cost) {
+				phase = events.Worsens
+			}
 			problem.alarm = alarm
-			record(problemEvent(&alarm, events.Worsens, now))
+			record(problemEvent(&alarm, phase, now))
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		if problem := before[key]; problem.isRecorded {
 			ended := problemEvent(&problem.alarm, events.Ends, now)
 			ended.Text = problem.alarm.Text
-			ended.Cause = fmt.Sprintf("it has lasted for %v", now.Sub(problem.since).Round(time.Second))
+			if !problem.isOlder {
+				ended.Cause = fmt.Sprintf("it has lasted for %v", now.Sub(problem.since).Round(time.Second))
+			}
 			record(ended)
 		}
 	}
@@ -87,17 +99,18 @@ func (w *problemWatch) update(alarms []admin.Alarm, now time.Time, record func(e
 }
 
 // identityOf stays the same while a problem lasts, although the figures in a text that serves as its key
-// change.
+// change. The key of an obstacle is only its position in a list.
 func identityOf(alarm *admin.Alarm) string {
-	if alarm.Key != admin.ReportedKey+alarm.Text {
+	if alarm.Key != admin.ReportedKey+alarm.Text && alarm.Kind != events.Blocked {
 		return alarm.Key
 	}
-	return fmt.Sprint(alarm.Nodes) + strings.Map(func(r rune) rune {
-		if r >= '0' && r <= '9' {
-			return -1
+	words := strings.Fields(alarm.Text)
+	for at := len(words) - 1; at >= 0; at-- {
+		if first := words[at][0]; first >= '0' && first <= '9' && (at == 0 || words[at-1] != "node") {
+			words[at] = "#"
 		}
-		return r
-	}, alarm.Text)
+	}
+	return strings.Join(words, " ")
 }
 
 func problemEvent(alarm *admin.Alarm, phase events.Phase, at time.Time) events.Event {
@@ -105,8 +118,12 @@ func problemEvent(alarm *admin.Alarm, phase events.Phase, at time.Time) events.E
 	if kind.Define().Cost == "" {
 		kind = events.Unclassified
 	}
+	nodes, named := alarm.Nodes, int32(0)
+	if _, err := fmt.Sscanf(alarm.Text, "node %d", &named); err == nil && len(nodes) == 0 {
+		nodes = []int32{named}
+	}
 	return events.Event{
-		Time: at, Kind: kind, Phase: phase, Key: identityOf(alarm), Nodes: alarm.Nodes,
+		Time: at, Kind: kind, Phase: phase, Key: identityOf(alarm), Nodes: nodes,
 		Text: strings.Join(append([]string{alarm.Text}, alarm.Consequences...), "; "),
 	}
 }

@@ -37,7 +37,18 @@ func TestAnElectionIsNoProblemAndAHigherCostIsAnEvent(t *testing.T) {
 	watch.update([]admin.Alarm{admin.AlarmOf(events.NoLeader).Saying("no-leader", "none"), full}, time.Time{}, record)
 	full.Cost = admin.Outage
 	watch.update([]admin.Alarm{full}, time.Time{}, record)
-	if want := []events.Phase{events.Begins, events.Worsens}; !slices.Equal(got, want) {
+	full.Cost = admin.Degraded
+	watch.update([]admin.Alarm{full}, time.Time{}, record)
+	if want := []events.Phase{events.Begins, events.Worsens, events.Eases}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestProblemsOfOtherNodesAndPartitionsAreToldApart(t *testing.T) {
+	var got []string
+	alarms := admin.AlarmOf(events.Bucket).For("node 1 lacks a-0", "node 1 lacks a-1", "node 2 lacks a-0")
+	new(problemWatch).update(alarms, time.Time{}, func(e events.Event) { got = append(got, fmt.Sprint(e.Nodes)) })
+	if want := []string{"[1]", "[1]", "[2]"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

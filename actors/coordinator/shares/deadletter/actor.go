@@ -337,8 +337,8 @@ func (a *Actor) abandon(c *kit.Context, token uint64, err error) {
 		Int64("first", int64(one.next)).Int64("last", int64(one.Last)).
 		Msg("cannot write to a dead-letter topic; archiving the records without DLQ records")
 	c.Publish(events.Event{
-		Kind: events.RecordsSkipped, Text: "a share group has given up records", Count: int64(one.Last-one.next) + 1,
-		Cause:  "its dead-letter topic cannot be written",
+		Kind: events.RecordsSkipped, Text: "a share group has given up records",
+		Cause: "its dead-letter topic cannot be written", Count: int64(one.Last-one.next) + 1,
 		Groups: []string{one.Group}, Topics: []string{one.Source.Topic},
 	})
 	a.finish(c, token)

@@ -179,7 +179,7 @@ func (a *Actor) proceed(c *kit.Context) {
 	a.send(c)
 	a.arm(c)
 	a.proposals.Watch(c, a.awaitsReply())
-	a.publishTimeouts(c)
+	a.publishEvents(c)
 	c.Guard(func() { a.options.Metrics.note(a.options.Replica.Partition, a.core.takeCounts()) })
 }
 

@@ -69,7 +69,7 @@ type marker struct {
 // PrepareCommit or PrepareAbort record is committed, the core emits one marker for each partition of the
 // transaction, and markerWritten is called once for each.
 type core struct {
-	timeouts []events.Event // until the actor publishes them
+	events []events.Event // until the actor publishes them
 
 	settings     *Settings
 	transactions map[string]*transaction.Transaction

@@ -22,9 +22,16 @@ func timeoutEvent(id string, record *transaction.Record) events.Event {
 	return e
 }
 
-func (a *Actor) publishTimeouts(c *kit.Context) {
-	for _, event := range a.core.timeouts {
+func expiryEvent(id string) events.Event {
+	return events.Event{
+		Kind: events.IDsExpired, Text: "a transactional id was forgotten", Transactions: []string{id},
+		Cause: "it was unused for longer than its retention",
+	}
+}
+
+func (a *Actor) publishEvents(c *kit.Context) {
+	for _, event := range a.core.events {
 		c.Publish(event)
 	}
-	a.core.timeouts = nil
+	a.core.events = nil
 }

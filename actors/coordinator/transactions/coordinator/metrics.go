@@ -75,6 +75,7 @@ func (c *core) count(w writing, before bool, code protocol.Code) {
 	}
 	t := c.transactions[w.id]
 	if t == nil {
+		c.events = append(c.events, expiryEvent(w.id))
 		return // it has expired, and was not ongoing
 	}
 	state := t.Record().State
@@ -88,7 +89,7 @@ func (c *core) count(w writing, before bool, code protocol.Code) {
 	case !state.Prepared():
 	case w.timedOut:
 		c.counts.timedOut++
-		c.timeouts = append(c.timeouts, timeoutEvent(w.id, t.Record()))
+		c.events = append(c.events, timeoutEvent(w.id, t.Record()))
 		c.counts.aborted++
 	case state == transaction.PrepareCommit:
 		c.counts.committed++

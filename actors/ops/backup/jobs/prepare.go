@@ -112,7 +112,8 @@ func (r *restore) checkCluster(i *image.Image) error {
 	}
 	if own := userTopics(i); len(own) > 0 && r.ownership.Cluster != i.ClusterID() {
 		return fmt.Errorf("a restore needs a new cluster, and this one has topics: %s; if clients have made them, "+
-			"stop the clients and delete the topics. --topic restores single topics", named(own))
+			"stop the clients and delete the topics (%s needs deletion.protection=false first). --topic restores "+
+			"single topics", named(own), image.SchemasTopic)
 	}
 	return nil
 }

@@ -38,8 +38,10 @@ func (c *conversion) applyImageDefaults() {
 	}
 	c.imply("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.enabled.mechanisms")
 	// Files for the other images often have a stray KAFKA_CFG_ variable. Their clients need no certificates.
-	if c.env.values["ssl.keystore.filename"] == "" || c.env.exists(c.bitnamiFile("certs")) ||
-		c.env.values["tls.client.auth"] != "" {
+	// A store that was converted to PEM has worked with these defaults in earlier releases, and keeps them.
+	store := c.env.values["ssl.keystore.filename"]
+	if store == "" || strings.HasSuffix(store, ".pem") || c.env.exists(secretsDir+store+".pem") ||
+		c.env.exists(c.bitnamiFile("certs")) || c.env.values["tls.client.auth"] != "" {
 		c.applyBitnamiTLS()
 	}
 }
