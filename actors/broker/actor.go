@@ -308,6 +308,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 		}
 	}
 	a.node.shared.Env.Quotas.Refresh()
+	a.node.report.NoteImage()
 	a.watchMaintenance(c)
 	a.caughtUp = a.caughtUp || m.CaughtUp
 	a.maybeElect(c, m.Image)

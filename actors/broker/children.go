@@ -98,15 +98,15 @@ func (a *Actor) describeChildren() children {
 	hasBucket := func() bool { return r.remote != nil }
 	hasRegistry := func() bool { return r.schemas != nil }
 	table := children{
-		{name: nameStorage, stop: 28, spec: r.storageSpec, start: atOnce, restart: never},
-		{name: nameDisks, stop: 27, spec: r.disksSpec, start: afterDataDirectory, restart: never},
+		{name: nameStorage, stop: 29, spec: r.storageSpec, start: atOnce, restart: never},
+		{name: nameDisks, stop: 28, spec: r.disksSpec, start: afterDataDirectory, restart: never},
 		{name: nameRaft, stop: 25, spec: func() kit.Spec { return r.raftSpec(a.services()) },
 			subscribe: raftactor.Subscribe{Who: r.root}},
 		{name: nameMetadata, stop: 24, trySpec: r.metadataSpec, restart: withRaft, service: link.ServiceMetadata,
 			subscribe: metadata.Subscribe{Who: r.root}},
 		// The audit events in the mailbox exist nowhere else.
 		{name: nameAudit, stop: 26, spec: r.auditSpec, poison: true, service: link.ServiceAudit},
-		{name: nameEvents, stop: 26, spec: r.eventLogSpec, poison: true, service: link.ServiceEvents},
+		{name: nameEvents, stop: 27, spec: r.eventLogSpec, service: link.ServiceEvents},
 		{name: namePartitions, stop: 23, spec: r.partitionsSpec, restart: withRaft, service: link.ServiceLeaders},
 		{name: nameBrokers, stop: 17, spec: r.brokersSpec, service: link.ServiceKafka},
 		{name: namePolicy, stop: 16, spec: r.policySpec},

@@ -157,7 +157,7 @@ func TestChildrenStopBeforeThoseThatTheyUse(t *testing.T) {
 		{nameTunnel, nameLocal, nameShares, nameGroups, nameTransactions, nameBrokers, namePartitions},
 		{nameAdmin, nameBackup, nameTier, nameRemoteFetch, namePartitions},
 		{nameRegistryHTTP, nameRegistry, nameRegistryLog, namePartitions},
-		{namePartitions, nameMetadata, nameRaft, nameAudit, nameDisks, nameStorage},
+		{namePartitions, nameMetadata, nameRaft, nameAudit, nameEvents, nameDisks, nameStorage},
 	} {
 		got := table.inStopOrder().filter(func(c *child) bool { return slices.Contains(chain, c.name) }).names()
 		if !slices.Equal(got, chain) {

@@ -27,6 +27,7 @@ const (
 	Warning       Traits = 1 << iota // It tells of a fault.
 	SeenByAll                        // Every node records it, so it needs no copies.
 	Gradual                          // Its parts come one by one, and are gathered.
+	Burst                            // Its parts come at once, and are gathered for a moment.
 	Routine                          // It is stored apart, so that many of them push out no others.
 	OfTopics                         // It is shown to those who may describe its topics, and to nobody else.
 	Passing                          // The problem is no event unless it lasts, since each election causes it.
@@ -89,7 +90,8 @@ var Occurrences = []Definition{
 	{Kind: NodeCrashed, Means: "a node has started, and had not stopped in order", Traits: Warning},
 	{Kind: NodeStops, Means: "a node was told to stop, or was removed"},
 	{Kind: NodeFailed, Means: "a node stops because of an error", Traits: Warning},
-	{Kind: NodePaused, Means: "the process of a node did not run for a while", Traits: Warning},
+	{Kind: NodePaused, Means: "the process of a node did not run for a while",
+		Traits: Warning | Gradual},
 	{Kind: LinkDown, Means: "other nodes have lost their links to a node", Traits: Warning | SeenByAll},
 	{Kind: LinkUp, Means: "they reach it again", Traits: SeenByAll},
 	{Kind: NodeChanged, Means: "a node has joined or left, has another state, or counts as failed",
@@ -116,7 +118,7 @@ var Occurrences = []Definition{
 	{Kind: RecordsSetAside, Means: "a node has saved the records of a partition that the cluster does not know",
 		Unit: "partition", Traits: Warning | Gradual},
 	{Kind: TopicChanged, Means: "topics were created, deleted, enlarged or configured",
-		Traits: SeenByAll | Gradual | Routine | OfTopics},
+		Traits: SeenByAll | Burst | Routine | OfTopics},
 	{Kind: RecordsExpired, Means: "retention has deleted records", Unit: "offset",
 		Traits: Gradual | Routine | OfTopics},
 	{Kind: TransactionTimeout, Means: "a transaction was aborted after its timeout", Unit: times,
@@ -124,7 +126,7 @@ var Occurrences = []Definition{
 	{Kind: IDsExpired, Means: "unused transactional ids were forgotten", Traits: Routine},
 	{Kind: MemberExpelled, Means: "a member was removed from its group after a timeout", Unit: "member",
 		Traits: Warning | Gradual | Routine},
-	{Kind: GroupRebalanced, Means: "a group has rebalanced; the first cause is named", Unit: "cause",
+	{Kind: GroupRebalanced, Means: "a group has rebalanced; the first cause is named", Unit: times,
 		Traits: Gradual | Routine},
 	{Kind: OffsetsExpired, Means: "committed offsets of a group were deleted after their retention",
 		Unit: "partition", Traits: Routine},

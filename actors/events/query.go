@@ -2,6 +2,7 @@ package events
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ type Query struct {
 	Topic string    `json:"topic,omitempty"`
 	Group string    `json:"group,omitempty"`
 	Node  *int32    `json:"node,omitempty"`
-	Kind  Kind      `json:"kind,omitempty"`
+	Kinds []Kind    `json:"kinds,omitempty"`
 	Limit int       `json:"limit,omitempty"` // of the newest events; at most MaxLimit
 }
 
@@ -30,13 +31,40 @@ type Report struct {
 	HasOlder bool `json:"has_older,omitempty"`
 }
 
+// Check returns an error if the query could select nothing by mistake.
+func (q *Query) Check() error {
+	for _, kind := range q.Kinds {
+		if kind.Define().Kind == "" {
+			return fmt.Errorf("there is no kind %.100q; docs/reference/events.md lists them", kind)
+		}
+	}
+	switch {
+	case q.Node != nil && *q.Node < 0:
+		return fmt.Errorf("%d is no id of a node", *q.Node)
+	case strings.ContainsAny(q.Topic, "*?[,"):
+		return fmt.Errorf("%.100q is no name of a topic; events are selected by one name", q.Topic)
+	case !q.Until.IsZero() && q.Until.Before(q.Since):
+		return fmt.Errorf("the end is before the beginning, which is %s", q.Since.Format(time.RFC3339))
+	}
+	return nil
+}
+
+// KindsOf returns the kinds with some names, which may be separated by commas too.
+func KindsOf(names ...string) (kinds []Kind) {
+	for name := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(names, " "), ",", " ")) {
+		kinds = append(kinds, Kind(strings.ToLower(name)))
+	}
+	return kinds
+}
+
 // Matches reports whether the query selects an event. An event with a truncated list may be about any name.
 func (q *Query) Matches(e *Event) bool {
 	has := func(names []string, name string) bool {
 		return name == "" || slices.Contains(names, clip(name, maxNameBytes)) || e.Truncated && len(names) > 0
 	}
 	return !e.Time.Before(q.Since) && (q.Until.IsZero() || !e.Time.After(q.Until)) &&
-		(q.Kind == "" || q.Kind == e.Kind) && (q.Node == nil || slices.Contains(e.Nodes, *q.Node)) &&
+		(len(q.Kinds) == 0 || slices.Contains(q.Kinds, e.Kind)) &&
+		(q.Node == nil || slices.Contains(e.Nodes, *q.Node)) &&
 		has(e.Groups, q.Group) && (has(e.Topics, q.Topic) || e.Phase != "" && mentions(e.Text+" "+e.Cause, q.Topic))
 }
 

@@ -9,6 +9,7 @@ import (
 const (
 	// A gradual event is complete when nothing has been added to it for quietTime, or after maxGathering.
 	quietTime, maxGathering = 3 * time.Second, 15 * time.Second
+	burstTime               = 100 * time.Millisecond
 	// Beyond perMinute events of a kind, or maxPending of all kinds, the further ones of a kind become one.
 	perMinute, maxPending = 60, 4096
 )
@@ -75,6 +76,9 @@ func (r *Recorder) add(e *Event, now time.Time) (isNew bool) {
 	} else {
 		known.Count += e.Count
 		known.addSubjects(e)
+	}
+	if isNew && definition.Traits&Burst != 0 {
+		known.due = now.Add(burstTime)
 	}
 	if isGradual {
 		known.due = now.Add(min(quietTime, maxGathering-now.Sub(known.Time).Abs()))

@@ -68,7 +68,7 @@ type commandLine struct {
 	Transaction transactions.Command `cmd:"" help:"List, show and abort open transactions."`
 
 	Schema schemas.Command `cmd:"" help:"List, show, add, check, compare and delete the schemas of a schema registry."`
-	Client clients.Command `cmd:"" help:"List connected clients."`
+	Client clients.Command `cmd:"" help:"List connected clients, or close their connections."`
 	Debug  bundle.Command  `cmd:"" help:"Collect diagnostic information."`
 	User   access.Users    `cmd:"" help:"List, create, change and delete users."`
 	ACL    access.ACLs     `cmd:"" name:"acl" help:"List, add, remove and explain ACLs."`

@@ -32,9 +32,9 @@ const (
 	ServiceHealth    Service = 18 // the health report that goes with each ping
 	ServiceRelay     Service = 19 // notices and calls that travel through a third node
 	ServiceFindings  Service = 20 // the problems that only the sending node can see
-	ServiceEvents    Service = 21 // copies of events, and reads of them
 
 	ServiceCommits Service = wire.CommitService // the commit indexes of the groups that the sender leads
+	ServiceEvents  Service = 22                 // copies of events, and reads of them
 )
 
 // Dial tells a link to connect now and to reset its backoff. Instance, unless it is 0, identifies the peer's

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"fmt"
 	"math"
 	"testing"
 	"time"

@@ -28,10 +28,11 @@ const (
 
 // timeline is the events that a form selects.
 type timeline struct {
-	Since, Until, Topic, Group, Node string // as they were typed
+	Since, Until, Topic, Group, Node, Kind string // as they were typed
 
-	Events []shownEvent // the newest first
-	Gaps   []string
+	Events  []shownEvent // the newest first
+	Gaps    []string
+	Mistake string // in the form
 }
 
 type shownEvent struct {
@@ -44,11 +45,11 @@ func showEvents(v *pageRequest) (any, error) {
 	field := func(name string) string { return strings.TrimSpace(v.query.Get(name)) }
 	t := &timeline{
 		Since: cmp.Or(field("since"), "1d"), Until: field("until"), Topic: field("topic"), Group: field("group"),
-		Node: field("node"),
+		Node: field("node"), Kind: field("kind"),
 	}
 	query, err := t.query(v.query.Get("zone"))
 	if err != nil {
-		t.Gaps = []string{sentence(err)}
+		t.Mistake = sentence(err)
 		return t, nil
 	}
 	report := v.events(query)
@@ -63,7 +64,7 @@ func (t *timeline) query(zone string) (query events.Query, err error) {
 	if err != nil {
 		return query, err
 	}
-	query = events.Query{Topic: t.Topic, Group: t.Group, Limit: timelineEvents}
+	query = events.Query{Topic: t.Topic, Group: t.Group, Kinds: events.KindsOf(t.Kind), Limit: timelineEvents}
 	if t.Node != "" {
 		node, err := strconv.ParseUint(t.Node, 10, 31)
 		if query.Node = new(int32(node)); err != nil {
@@ -73,7 +74,7 @@ func (t *timeline) query(zone string) (query events.Query, err error) {
 	if query.Since, err = ops.ParseTime(t.Since, now); err == nil && t.Until != "" {
 		query.Until, err = ops.ParseTime(t.Until, now)
 	}
-	return query, err
+	return query, cmp.Or(err, query.Check())
 }
 
 // events returns those that the user may see.

@@ -43,7 +43,7 @@ func TestTheOverviewRanksGroupsTopicsAndPartitions(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		c.browse(2).displays("/", "The cluster is healthy 3 nodes, 3 topics, 8 partitions", "Leader changes 0 ",
 			"Consumer lag 817 in 3 groups", "stopped 470 not consuming fast 326 catching up", "slow 21 falling behind",
-			"Bytes out/s images ", "images-2 100 % of bytes in 4.0×", "Topic images was created")
+			"Bytes out/s images ", "images-2 100 % of bytes in 4.0×", "Topics were created (topics audit.events, images")
 	})
 }
 

@@ -23,14 +23,18 @@ func GuardOf(i *image.Image, topic *image.Topic, isOn func(systemtopics.Feature)
 	if system == nil || !isInUse(i, system.Feature, isOn) {
 		return nil
 	}
-	_, isSet := topic.Configs[kafkaconfig.DeletionProtection]
-	isLifted := isSet && !kafkaconfig.IsProtected(topic.Configs)
 	isCopy := topic.Copy.Follows() || topic.Copy.Is(image.Importing, image.Sealed) ||
 		topic.Configs[kafkaconfig.RestorePending] != ""
-	if isLifted || isCopy {
+	if HasLiftedGuard(topic) || isCopy {
 		return nil
 	}
 	return system
+}
+
+// HasLiftedGuard reports whether a system topic has deletion.protection=false.
+func HasLiftedGuard(topic *image.Topic) bool {
+	_, isSet := topic.Configs[kafkaconfig.DeletionProtection]
+	return isSet && !kafkaconfig.IsProtected(topic.Configs)
 }
 
 func (p *Planner) guardOf(tail *image.Image, topic *image.Topic) *systemtopics.Topic {

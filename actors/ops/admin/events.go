@@ -45,7 +45,9 @@ func EventParameters(query events.Query) url.Values {
 	set("until", query.Until.UTC().Format(time.RFC3339Nano), !query.Until.IsZero())
 	set("topic", query.Topic, query.Topic != "")
 	set("group", query.Group, query.Group != "")
-	set("kind", string(query.Kind), query.Kind != "")
+	for _, kind := range query.Kinds {
+		values.Add("kind", string(kind))
+	}
 	set("limit", strconv.Itoa(query.Limit), query.Limit != 0)
 	if query.Node != nil {
 		values.Set(aboutParameter, fmt.Sprint(*query.Node))
@@ -55,7 +57,7 @@ func EventParameters(query events.Query) url.Values {
 
 func parseEventQuery(values url.Values) (query events.Query, err error) {
 	query.Topic, query.Group = values.Get("topic"), values.Get("group")
-	query.Kind = events.Kind(values.Get("kind"))
+	query.Kinds = events.KindsOf(values["kind"]...)
 	for name, at := range map[string]*time.Time{"since": &query.Since, "until": &query.Until} {
 		if values.Has(name) && at.UnmarshalText([]byte(values.Get(name))) != nil {
 			return query, errors.New(name + ": is no time in the form 2026-12-24T10:30:05Z")
@@ -72,8 +74,5 @@ func parseEventQuery(values url.Values) (query events.Query, err error) {
 			return query, fmt.Errorf("limit: is a number from 1 to %d", events.MaxLimit)
 		}
 	}
-	if query.Kind != "" && query.Kind.Define().Kind == "" {
-		return query, fmt.Errorf("kind: there is no kind %.100q; docs/reference/events.md lists them", query.Kind)
-	}
-	return query, nil
+	return query, query.Check()
 }

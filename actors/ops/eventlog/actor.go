@@ -17,8 +17,10 @@ import (
 
 const (
 	// copies is how many other nodes get the events that only this one sees.
-	copies       = 2
-	maxUnwritten = 1000
+	copies = 2
+	// linkTime is how long copies wait for links, before the next attempt.
+	linkTime     = 3 * time.Second
+	maxUnwritten = 1000 // bounds the unsent ones too
 	// TimeFormat is RFC 3339 with milliseconds.
 	TimeFormat = "2006-01-02T15:04:05.000Z07:00"
 )
@@ -50,6 +52,7 @@ type Actor struct {
 	options   Options
 	store     store
 	timer     kit.Reminder
+	unsent    []events.Event
 	unwritten []events.Event
 	dropped   int // from unwritten
 }
@@ -119,15 +122,18 @@ func (a *Actor) onStopping(c *kit.Context) {
 // flush logs, copies and stores the events that are complete, or all. The disk comes last, since it may hang.
 func (a *Actor) flush(c *kit.Context, all bool) {
 	taken, next := a.options.Recorder.Take(all)
+	for at := range taken {
+		writeLine(c.Log(), &taken[at])
+		if a.options.Peers != nil && !taken[at].Kind.Define().IsSeenByAll() && len(a.unsent) < maxUnwritten {
+			a.unsent = append(a.unsent, taken[at])
+		}
+	}
+	if a.sendCopies(c); len(a.unsent) > 0 && next == 0 {
+		next = linkTime
+	}
 	if a.timer.Stop(); next > 0 {
 		a.timer.Set(c, next, Wake{})
 	}
-	for at := range taken {
-		writeLine(c.Log(), &taken[at])
-	}
-	a.sendCopies(slices.DeleteFunc(slices.Clone(taken), func(e events.Event) bool {
-		return e.Kind.Define().IsSeenByAll()
-	}))
 	a.save(c, taken, all)
 }
 
@@ -151,18 +157,25 @@ func writeLine(log *zerolog.Logger, e *events.Event) {
 	line.Msg(e.Headline())
 }
 
-// sendCopies sends events to the linked nodes that follow this one, in the circle of their ids.
-func (a *Actor) sendCopies(list []events.Event) {
-	peers := a.options.Peers
-	if peers == nil || len(list) == 0 {
+// sendCopies sends the unsent events to the linked nodes that follow this one, in the circle of their ids. A
+// node that starts first gives its links the time to come up.
+func (a *Actor) sendCopies(c *kit.Context) {
+	if len(a.unsent) == 0 {
 		return
 	}
-	linked := slices.DeleteFunc(peers.Nodes(), func(node int32) bool { return !peers.Alive(node) })
+	peers, process := a.options.Peers, a.options.Process
+	nodes := peers.Nodes()
+	linked := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return !peers.Alive(node) })
+	isStarting := c.Now().Sub(process.Began).Abs() < linkTime && !process.IsStopping.Load()
+	if len(linked) < copies && isStarting || len(linked) == 0 && len(nodes) > 0 {
+		return
+	}
 	next, _ := slices.BinarySearch(linked, a.options.Node)
-	body, _ := json.Marshal(list) // An event has only plain values.
+	body, _ := json.Marshal(a.unsent) // An event has only plain values.
 	for step := range min(copies, len(linked)) {
 		peers.Link(linked[(next+step)%len(linked)]).Tell(link.Notice{Service: link.ServiceEvents, Body: body})
 	}
+	a.unsent = nil
 }
 
 func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {

@@ -40,11 +40,7 @@ func (r Reader) Read(
 	var list []events.Event
 	for at, report := range reports {
 		list = append(list, report.Events...)
-		if report.HasOlder && len(report.Events) > 0 { // What other nodes have of earlier times is only a part.
-			if merged.HasOlder = true; report.Events[0].Time.After(query.Since) {
-				query.Since = report.Events[0].Time
-			}
-		}
+		merged.HasOlder = merged.HasOlder || report.HasOlder
 		for _, gap := range report.Gaps {
 			merged.Gaps = append(merged.Gaps, fmt.Sprintf("node %d %s", nodes[at], gap))
 		}
@@ -76,7 +72,7 @@ func (r Reader) ask(ctx context.Context, node int32, query events.Query) (report
 	case errors.Is(err, link.ErrTooOld):
 		return events.Report{Gaps: []string{"runs an older version, which keeps no events"}}
 	case err != nil:
-		return events.Report{Gaps: []string{"does not answer, so what it could tell no other node is missing"}}
+		return events.Report{Gaps: []string{"does not answer, so events that only it has are missing"}}
 	}
 	return report
 }

@@ -39,7 +39,7 @@ func TestEventsAreKeptForAWeek(t *testing.T) {
 	}
 }
 
-func TestAFloodOfRoutineEventsIsBoundedSaidAndPushesOutNoFault(t *testing.T) {
+func TestAFloodOfRoutineEventsIsBoundedReportedAndPushesOutNoFault(t *testing.T) {
 	s, mem := newStore(t)
 	foreign, _ := mem.Create("/data/events/routine-0.v2.jsonl")
 	_ = foreign.Close()
@@ -48,7 +48,7 @@ func TestAFloodOfRoutineEventsIsBoundedSaidAndPushesOutNoFault(t *testing.T) {
 		add(t, s, midnight.Add(time.Duration(second)*time.Second), events.GroupRebalanced, strings.Repeat("x", 50<<10))
 	}
 	space, _ := mem.Free("/")
-	report := s.read(&events.Query{Kind: events.NodeCrashed})
+	report := s.read(&events.Query{Kinds: []events.Kind{events.NodeCrashed}})
 	if used := space.Total - space.Free; used > maxFiles*fileBytes+1024 || len(report.Events) != 1 ||
 		!strings.Contains(fmt.Sprint(report.Gaps), "had no space for its routine events before") {
 		t.Errorf("got %d bytes, %d events and the gaps %q", used, len(report.Events), report.Gaps)

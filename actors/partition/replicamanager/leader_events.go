@@ -27,8 +27,10 @@ func (a *Actor) publishLeaderChange(topic *image.Topic, index, from, to int32) {
 	switch p, _ := topic.Partition(index); {
 	case a.troubleOf(from) != "":
 		e.Cause = a.troubleOf(from)
-	case a.image != nil && a.image.AvoidsLeading(from):
+	case a.image != nil && (a.image.AvoidsLeading(from) || a.image.StateOf(from) != image.Active):
 		e.Cause = "it is in maintenance or is being removed"
+	case !slices.Contains(image.BrokersOf(p.Target()), from):
+		e.Cause = "its replicas move to other nodes"
 	case len(p.Replicas) > 0 && p.Preferred().Broker() == to:
 		e.Text, e.Key = fmt.Sprintf("node %d has taken over leaderships", to), fmt.Sprint("to ", to)
 		e.Cause = "it is their preferred leader"
@@ -77,6 +79,9 @@ func (a *Actor) publishISRChange(tracked *trackedPartition, before, next *partit
 		return
 	}
 	p, _ := topic.Partition(tracked.index)
+	if p.Reassigning() || slices.ContainsFunc(before.InSync, a.isLeaving) { // This node's image may lag behind.
+		return
+	}
 	for _, node := range before.InSync {
 		if next.HasInSync(node) || node == a.options.NodeID || !slices.Contains(image.BrokersOf(p.Target()), node) {
 			continue
@@ -88,4 +93,8 @@ func (a *Actor) publishISRChange(tracked *trackedPartition, before, next *partit
 		tracked.lagging = append(tracked.lagging, node)
 		publish(left)
 	}
+}
+
+func (a *Actor) isLeaving(node int32) bool {
+	return a.image != nil && (a.image.StateOf(node) == image.Draining || a.image.StateOf(node) == image.Removed)
 }

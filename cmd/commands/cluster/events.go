@@ -11,21 +11,21 @@ import (
 )
 
 type eventsCommand struct {
-	Since string `name:"since" default:"1d" placeholder:"TIME" help:"Begin at this time, such as 12h ago or \"2026-12-24 10:30\" (default 1d)."`
-	Until string `name:"until" placeholder:"TIME" help:"End at this time."`
-	Topic string `name:"topic" placeholder:"NAME" help:"Print only the events about this topic."`
-	Group string `name:"group" placeholder:"ID" help:"Print only the events about this group."`
-	Node  *int32 `name:"node" placeholder:"ID" help:"Print only the events about this node."`
-	Kind  string `name:"kind" placeholder:"KIND" help:"Print only the events of this kind."`
+	Since string   `name:"since" default:"1d" placeholder:"TIME" help:"Begin at this time, such as 12h ago or \"2026-12-24 10:30\" (default 1d)."`
+	Until string   `name:"until" placeholder:"TIME" help:"End at this time."`
+	Topic string   `name:"topic" placeholder:"NAME" help:"Print only the events about this topic."`
+	Group string   `name:"group" placeholder:"ID" help:"Print only the events about this group."`
+	Node  *int32   `name:"node" placeholder:"ID" help:"Print only the events about this node."`
+	Kind  []string `name:"kind" placeholder:"KIND,..." help:"Print only the events of these kinds."`
 }
 
 func (e *eventsCommand) query(now time.Time) (query events.Query, err error) {
-	query = events.Query{Topic: e.Topic, Group: e.Group, Node: e.Node, Kind: events.Kind(e.Kind)}
-	if query.Since, err = ops.ParseTime(e.Since, now); err != nil || e.Until == "" {
-		return query, err
+	query = events.Query{Topic: e.Topic, Group: e.Group, Node: e.Node, Kinds: events.KindsOf(e.Kind...)}
+	if query.Since, err = ops.ParseTime(e.Since, now); err == nil && e.Until != "" {
+		query.Until, err = ops.ParseTime(e.Until, now)
 	}
-	if query.Until, err = ops.ParseTime(e.Until, now); err == nil && query.Until.Before(query.Since) {
-		err = ops.Misuse("--until is before --since, which is one day ago by default")
+	if err == nil && query.Check() != nil {
+		err = ops.Misuse("%v", query.Check())
 	}
 	return query, err
 }
@@ -51,7 +51,8 @@ const eventTime = "2006-01-02 15:04:05.000"
 
 func printEvents(out *show.Printer, report *events.Report, since time.Time) {
 	if len(report.Events) == 0 {
-		printLine(out, "no such event has happened since %s", since.Local().Format(time.DateTime+" MST"))
+		printLine(out, "there is no such event that you may see since %s",
+			since.Local().Format(time.DateTime+" MST"))
 	} else {
 		table := out.Table("TIME ("+report.Events[0].Time.Local().Format("MST")+")", "KIND", "SEEN BY", "EVENT")
 		for _, e := range report.Events {

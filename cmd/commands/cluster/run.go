@@ -57,7 +57,7 @@ func Run(s *session.Session, command AdminCommand) error {
 
 func hasOwnJSON(command AdminCommand) bool {
 	switch command.(type) {
-	case *statusCommand, *planCommand, *Tree, *listFaultsCommand, *addRequestFaultCommand,
+	case *statusCommand, *planCommand, *eventsCommand, *Tree, *listFaultsCommand, *addRequestFaultCommand,
 		*listRequestFaultsCommand, *checkRequestFaultsCommand, *removeRequestFaultCommand,
 		*clearRequestFaultsCommand:
 		return true

@@ -1,9 +1,11 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/events"
@@ -14,32 +16,45 @@ import (
 // maxRoundGap is more than the time between two rounds, unless the process was frozen.
 const maxRoundGap = 5 * roundEvery
 
-// metadataWatch turns the changes of the metadata into events. Only the rounds use it.
+// metadataWatch turns the changes of the metadata into events. Only the rounds use its plain fields.
 type metadataWatch struct {
-	image      *image.Image // nil while this node may be catching up
+	image      *image.Image // nil before the first round of a node that serves
 	controller int32
 	known      time.Time // when the controller last was
+
+	served  atomic.Pointer[image.Image] // when the node began to serve
+	changed atomic.Pointer[time.Time]   // when the image first changed after the last round
 }
+
+// NoteImage notes that the image has changed.
+func (r *Reporter) NoteImage() { r.metadata.changed.CompareAndSwap(nil, new(r.Now())) }
 
 // watchMetadata is a part of each round. What a node learns late would get a wrong time, so that is left to
 // the other nodes.
 func (r *Reporter) watchMetadata() {
 	w, now, controller := &r.metadata, r.Now(), r.Current.Controller()
+	changed := *cmp.Or(w.changed.Swap(nil), &now)
 	if controller == metadata.NoController || r.state.Load().NotReady != nil {
 		return
+	}
+	if w.image == nil {
+		w.image, w.controller, w.known = w.served.Swap(nil), controller, now
 	}
 	before, after := w.image, r.Current.Image()
 	isCurrent := before != nil && (now.Sub(w.known).Abs() < maxRoundGap || controller == r.Node)
 	if isCurrent && controller != w.controller && w.controller != r.Node {
-		changed := events.OfNode(events.ControllerChanged, controller, "is the controller now")
-		changed.Key = fmt.Sprint(controller)
-		r.Events.Record(changed.Because(fmt.Sprintf("it has taken over from node %d", w.controller)))
+		elected := events.OfNode(events.ControllerChanged, controller, "is the controller now")
+		elected.Key = fmt.Sprint(controller)
+		r.Events.Record(elected.Because(fmt.Sprintf("it has taken over from node %d", w.controller)))
 	}
 	if isCurrent && before != after {
-		compareNodes(before, after, r.Events.Record)
+		compareNodes(before, after, func(e events.Event) { // It must come before what it causes.
+			e.Time = changed
+			r.Events.Record(e)
+		})
 		compareTopics(before, after, r.Events.Record)
 	}
-	*w = metadataWatch{after, controller, now}
+	w.image, w.controller, w.known = after, controller, now
 }
 
 func compareNodes(before, after *image.Image, record func(events.Event)) {
@@ -109,7 +124,10 @@ func comparePartitions(old, topic *image.Topic, record func(events.Event)) {
 		case !now.Reassigning() && !was.Reassigning() && isPermutation(now.Replicas, was.Replicas):
 			continue
 		case !now.Reassigning(): // A short move begins and ends between two rounds.
-			e.Kind, e.Text = events.MovesEnded, "replicas have moved"
+			if e.Kind, e.Text = events.MovesEnded, "replicas have moved"; !was.Reassigning() &&
+				slices.Equal(now.Brokers(), was.Brokers()) {
+				e.Text, e.Cause = "replicas were copied anew to their nodes", "their disks were lost"
+			}
 			e.Nodes = image.BrokersOf(slices.DeleteFunc(slices.Concat(was.Replicas, now.Replicas),
 				func(id image.ReplicaID) bool {
 					return slices.Contains(now.Replicas, id) && slices.Contains(was.Replicas, id) &&

@@ -7,9 +7,11 @@ import (
 
 	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
@@ -100,6 +102,17 @@ func (r *Reporter) clusterAlarms(i *image.Image, drift []string) []admin.Alarm {
 		alarms = append(alarms, alarm.For(problem)...)
 	}
 	return alarms
+}
+
+// liftedGuards warns of the system topics whose guard an operator has lifted.
+func liftedGuards(i *image.Image) (warnings []string) {
+	for _, system := range systemtopics.All {
+		if topic := i.Topic(system.Name); topic != nil && controller.HasLiftedGuard(topic) {
+			warnings = append(warnings, fmt.Sprintf("the guard of %s is lifted; chronik-server topic set %[1]s "+
+				"--reset deletion.protection restores it", system.Name))
+		}
+	}
+	return warnings
 }
 
 // maxNamedACLs bounds the unusable ACLs that the status names one by one.

@@ -108,6 +108,9 @@ func New(settings *config.Config, sources Sources) *Reporter {
 
 // Publish replaces the state.
 func (r *Reporter) Publish(state State) {
+	if state.NotReady == nil && errors.Is(r.state.Load().NotReady, ErrStarting) {
+		r.metadata.served.Store(r.Current.Image())
+	}
 	r.state.Store(&state)
 	r.ShareSoon()
 }
@@ -169,7 +172,7 @@ func (r *Reporter) Status() admin.Status {
 	drift, warnings := r.Policy.State().Report(i)
 	status.Reported = append(r.nodeAlarms(), r.clusterAlarms(i, drift)...)
 	status.Warnings = slices.Concat(r.Policy.Config().AdminWarnings(), warnings, progress.Warnings(i),
-		r.warnings.list(r.Now()))
+		r.warnings.list(r.Now()), liftedGuards(i))
 	r.addPeerFindings(&status, i)
 	if state.NotReady == nil && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)
