@@ -52,9 +52,18 @@ func TestEachRecordIsEvaluatedOrCountedOnce(t *testing.T) {
 				ours, theirs := memnet.Pipe("person:1", "node-1:1")
 				go l.serve(theirs)
 				s := &step{socket: ours, query: query, cpuThrottle: newCPUThrottle(noRequests), begun: time.Now()}
-				s.decoder = func(serde.Field) (none serde.Decoded, err error) { time.Sleep(delay); return none, nil }
-				if err := s.search(); err != nil || time.Since(s.begun) > firstTime+time.Second {
-					t.Fatalf("got %v after %s", err, time.Since(s.begun))
+				// A step ends the record at its deadline, and takes one more so that it advances. A record is decoded
+				// up to three times.
+				const maxLate = 2 * 3
+				late := 0
+				s.decoder = func(serde.Field) (none serde.Decoded, err error) {
+					if time.Sleep(delay); time.Since(s.begun) > firstTime {
+						late++
+					}
+					return none, nil
+				}
+				if err := s.search(); err != nil || late > maxLate {
+					t.Errorf("got %v, and %d decodings after the deadline", err, late)
 				}
 				_ = ours.Close() // That ends serve.
 				for _, hit := range Order(query.Parts, query.Most, query.Newest) {
