@@ -38,7 +38,7 @@ func (r *resources) collectEvents(c *kit.Context) {
 			failed := events.OfNode(events.ActorFailed, node, "has stopped an actor that %s, of the kind %s",
 				verb, e.Kind)
 			failed.Count = 1
-			recorder.Record(failed.Because("its log says why"))
+			recorder.Record(failed.Because("its supervisor replaces it if it is still needed, and the log says why"))
 		}
 	})
 }
@@ -76,12 +76,8 @@ func isRemoval(err error) bool {
 	return is && reason.Message == discovery.RemovedReason
 }
 
-// afterPause is how long a node that was frozen takes the loss of a link for a consequence of that.
-const afterPause = 5 * time.Second
-
 func (r *resources) onLinkDown(m link.Down) {
-	wasFrozen := r.system.Now().Sub(time.Unix(0, r.resumed.Load())).Abs() < afterPause
-	if wasFrozen || r.process.IsStopping.Load() || r.current.Image().Retired(m.Node) {
+	if r.process.IsStopping.Load() || r.current.Image().Retired(m.Node) {
 		return
 	}
 	r.lostLinks = append(r.lostLinks, m.Node)
@@ -104,8 +100,6 @@ func (r *resources) onLinkUp(m link.Up) {
 func (r *resources) recordPause(length time.Duration) {
 	paused := events.OfNode(events.NodePaused, r.report.Node, "was frozen or had no CPU for %v",
 		length.Round(100*time.Millisecond))
-	now := r.system.Now()
-	r.resumed.Store(now.UnixNano())
-	paused.Time = now.Add(-length)
+	paused.Time = r.system.Now().Add(-length)
 	r.report.Events.Record(paused)
 }

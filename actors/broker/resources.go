@@ -62,8 +62,7 @@ type resources struct {
 	report    *report.Reporter
 	changer   *changes.Changer
 	process   *eventlog.Process
-	resumed   atomic.Int64 // the Unix nanoseconds at which the last pause of the process has ended
-	lostLinks []int32      // the nodes whose links have gone down, and are not up again
+	lostLinks []int32 // the nodes whose links have gone down, and are not up again
 	current   *metadata.Current
 	table     *partition.Table
 	leaders   *partition.Leaders

@@ -66,6 +66,18 @@ func TestAFloodOfOneKindIsBoundedAndLeavesTheOthers(t *testing.T) {
 	}
 }
 
+func TestANodeThatWasFrozenBlamesNoPeer(t *testing.T) {
+	r, now := newRecorder()
+	r.Record(OfNode(LinkDown, 2, "is away"))
+	r.Record(Event{Kind: NodePaused, Time: now.Add(-time.Minute)})
+	r.Record(OfNode(ISRShrunk, 2, "lags"))
+	*now = now.Add(afterPause)
+	r.Record(OfNode(LinkDown, 3, "is away"))
+	if taken, _ := r.Take(true); len(taken) != 2 || taken[0].Kind != NodePaused || taken[1].Text != "node 3 is away" {
+		t.Errorf("got %+v", taken)
+	}
+}
+
 func TestAClockThatIsSetBackHoldsNoEvent(t *testing.T) {
 	r, now := newRecorder()
 	r.Record(Event{Kind: LeadersMoved})

@@ -10,6 +10,8 @@ const (
 	// A gradual event is complete when nothing has been added to it for quietTime, or after maxGathering.
 	quietTime, maxGathering = 3 * time.Second, 15 * time.Second
 	burstTime               = 100 * time.Millisecond
+	// afterPause is how long a node that was frozen leaves the events about its peers to them.
+	afterPause = 5 * time.Second
 	// Beyond perMinute events of a kind, or maxPending of all kinds, the further ones of a kind become one.
 	perMinute, maxPending = 60, 4096
 )
@@ -24,6 +26,7 @@ type Recorder struct {
 	mu         sync.Mutex
 	pending    []*pending // the oldest first
 	byIdentity map[string]*pending
+	resumed    time.Time // when the last pause of the process has ended
 	minute     int64
 	counts     map[Kind]int // of the events in that minute
 }
@@ -51,6 +54,18 @@ func (r *Recorder) Record(e Event) {
 func (r *Recorder) add(e *Event, now time.Time) (isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if e.Kind == NodePaused {
+		r.resumed = now
+		r.pending = slices.DeleteFunc(r.pending, func(p *pending) bool {
+			isOutdated := blamesPeer(p.Kind) && p.Time.After(e.Time)
+			if isOutdated {
+				delete(r.byIdentity, p.identity)
+			}
+			return isOutdated
+		})
+	} else if blamesPeer(e.Kind) && now.Sub(r.resumed).Abs() < afterPause {
+		return false
+	}
 	if minute := now.Unix() / 60; minute != r.minute || r.counts == nil {
 		r.minute, r.counts = minute, map[Kind]int{}
 	}
@@ -84,6 +99,11 @@ func (r *Recorder) add(e *Event, now time.Time) (isNew bool) {
 		known.due = now.Add(min(quietTime, maxGathering-now.Sub(known.Time).Abs()))
 	}
 	return isNew
+}
+
+// blamesPeer reports whether a node that was frozen would take its own absence for an event of a kind.
+func blamesPeer(kind Kind) bool {
+	return kind == LinkDown || kind == LinkUp || kind == ISRShrunk || kind == ISRExpanded
 }
 
 // Take removes and returns the events that are complete, or with all every one. next is the time until the
