@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/events"
@@ -28,6 +29,9 @@ func (r *resources) collectEvents(c *kit.Context) {
 		case events.Event:
 			if len(e.Nodes) == 0 {
 				e.Nodes = []int32{node}
+			}
+			if rest, is := strings.CutPrefix(e.Text, events.ThisNode); is {
+				e.Text = fmt.Sprint("node ", node, rest)
 			}
 			recorder.Record(e)
 		case kit.Failure: // Its path and its reason may name a topic or a group, so they are left to the log.

@@ -47,6 +47,9 @@ const (
 	maxTextBytes = 1024
 )
 
+// ThisNode begins a text that an actor publishes without knowing the id of its node. The broker replaces it.
+const ThisNode = "this node"
+
 // OfNode returns an event whose text continues "node N".
 func OfNode(kind Kind, node int32, format string, values ...any) Event {
 	text := fmt.Sprintf("node %d ", node) + fmt.Sprintf(format, values...)

@@ -59,6 +59,7 @@ const (
 	NodeChanged        Kind = "node-changed"
 	DiskReplaced       Kind = "disk-replaced"
 	WriteDropped       Kind = "write-dropped"
+	WritesStalled      Kind = "writes-stalled"
 	ActorFailed        Kind = "actor-failed"
 	ControllerChanged  Kind = "controller-changed"
 	LeadersMoved       Kind = "leaders-moved"
@@ -99,6 +100,8 @@ var Occurrences = []Definition{
 		Traits: SeenByAll},
 	{Kind: DiskReplaced, Means: "a node has returned without its data", Traits: Warning | SeenByAll},
 	{Kind: WriteDropped, Means: "the WAL of a starting node ended in an incomplete write", Traits: Warning},
+	{Kind: WritesStalled, Means: "a write to a WAL has taken a second or more", Unit: times,
+		Traits: Warning | Gradual},
 	{Kind: ActorFailed, Means: "an actor has crashed or hung", Unit: times, Traits: Warning | Gradual},
 	{Kind: ControllerChanged, Means: "the metadata has another leader", Traits: SeenByAll},
 	{Kind: LeadersMoved, Means: "partitions have other leaders", Unit: "partition", Traits: SeenByAll | Gradual},

@@ -10,7 +10,7 @@ const (
 	// A gradual event is complete when nothing has been added to it for quietTime, or after maxGathering.
 	quietTime, maxGathering = 3 * time.Second, 15 * time.Second
 	burstTime               = 100 * time.Millisecond
-	// afterPause is how long a node that was frozen leaves the events about its peers to them.
+	// afterPause is how long a node that was frozen records nothing that may follow from that.
 	afterPause = 5 * time.Second
 	// Beyond perMinute events of a kind, or maxPending of all kinds, the further ones of a kind become one.
 	perMinute, maxPending = 60, 4096
@@ -57,13 +57,13 @@ func (r *Recorder) add(e *Event, now time.Time) (isNew bool) {
 	if e.Kind == NodePaused {
 		r.resumed = now
 		r.pending = slices.DeleteFunc(r.pending, func(p *pending) bool {
-			isOutdated := blamesPeer(p.Kind) && p.Time.After(e.Time)
+			isOutdated := mayFollowPause(p.Kind) && p.due.After(e.Time)
 			if isOutdated {
 				delete(r.byIdentity, p.identity)
 			}
 			return isOutdated
 		})
-	} else if blamesPeer(e.Kind) && now.Sub(r.resumed).Abs() < afterPause {
+	} else if mayFollowPause(e.Kind) && now.Sub(r.resumed).Abs() < afterPause {
 		return false
 	}
 	if minute := now.Unix() / 60; minute != r.minute || r.counts == nil {
@@ -101,9 +101,10 @@ func (r *Recorder) add(e *Event, now time.Time) (isNew bool) {
 	return isNew
 }
 
-// blamesPeer reports whether a node that was frozen would take its own absence for an event of a kind.
-func blamesPeer(kind Kind) bool {
-	return kind == LinkDown || kind == LinkUp || kind == ISRShrunk || kind == ISRExpanded
+// mayFollowPause reports whether a node that was frozen would take that for an event of a kind.
+func mayFollowPause(kind Kind) bool {
+	return kind == LinkDown || kind == LinkUp || kind == ISRShrunk || kind == ISRExpanded ||
+		kind == WritesStalled
 }
 
 // Take removes and returns the events that are complete, or with all every one. next is the time until the

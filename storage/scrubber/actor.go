@@ -277,7 +277,7 @@ func (a *actor) noteFailure(c *kit.Context, j *job) bool {
 	case failures == 1 && j.damaged != nil:
 		c.Log().Warn().Err(err).Msg("found a damaged file; replacing it")
 		c.Publish(events.Event{
-			Kind: events.FileReplaced, Text: "a scrub writes damaged files again", Count: 1,
+			Kind: events.FileReplaced, Text: events.ThisNode + " writes damaged files again", Count: 1,
 			Cause: "the disk has changed them; the log names them",
 		})
 	}

@@ -1,9 +1,11 @@
 package walactor
 
 import (
+	"fmt"
 	"sync/atomic"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/pace"
 )
@@ -33,12 +35,22 @@ func (a *walActor) noteLatency(c *kit.Context) {
 		}
 		if b := &frame.batch; b.open > 0 && !b.appends[0].Sent.IsZero() {
 			took := max(1, int64(c.System().ProgressClock().Now().Sub(b.appends[0].Sent))/(1+b.bytes/latencyBytes))
-			a.latency.Appends.Observe(time.Duration(took))
+			if a.latency.Appends.Observe(time.Duration(took)); time.Duration(took) >= stallAfter {
+				publishStall(c, time.Duration(took))
+			}
 			if least := a.latency.least.Load(); least == 0 || took < least {
 				a.latency.least.Store(took)
 			}
 		}
 	}
+}
+
+func publishStall(c *kit.Context, took time.Duration) {
+	c.Publish(events.Event{
+		Kind: events.WritesStalled, Time: c.Now().Add(-took), Key: "wal", Count: 1,
+		Text:  fmt.Sprintf("%s has needed %.1f s for a write to its WAL", events.ThisNode, took.Seconds()),
+		Cause: "its disk has stalled, or is overloaded",
+	})
 }
 
 // IsWriter reports whether actors of a kind write or fsync the WAL.

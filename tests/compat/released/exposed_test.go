@@ -12,6 +12,7 @@ const exposedFile = "exposed.txt"
 // newlyExposed has the types, such as "actors/quota.Limit", that the next release exposes on purpose. Each of them
 // keeps its package, its name, its fields and its methods for good, so a type of a supported package is better.
 var newlyExposed = []string{
+	"actors/console/search.Cell",
 	"actors/metadata/image.OpenTransaction", "actors/metadata/image.Truncation",
 	"actors/metadata/metadatapb.OpenTransaction", "actors/metadata/metadatapb.Truncation",
 }

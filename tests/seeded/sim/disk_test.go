@@ -31,7 +31,7 @@ type disk struct {
 
 	walWrites map[string]int64 // the position of the last write to each WAL, by its folder
 
-	sized   []*sizedDisk // all of data_dirs, with options.sized
+	sized   []*sizedDisk    // all of data_dirs, with options.sized
 	arrived map[string]bool // the partitions of which a replica has moved here or between those disks, if it is not nil
 	further diskFault
 	written func(name string) // is called for a write to the mount point of further

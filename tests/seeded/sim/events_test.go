@@ -19,8 +19,9 @@ import (
 // This file holds the event log to two invariants: each fault that has disturbed a client is named by an event,
 // with its node, and a quiet cluster has no events but those of retention.
 
-// disturbance is how much longer than usual a record has to wait for its fault to count.
-const disturbance = time.Second
+// disturbance is how long a record has to wait for its fault to count: a second, and the second for which a
+// writer pauses before a retry.
+const disturbance = 2 * time.Second
 
 // namedFault strikes a node for a time. One of the kinds has to name it.
 type namedFault struct {
@@ -30,7 +31,7 @@ type namedFault struct {
 	nodes  int // that the cluster needs
 }
 
-var ofLinks = []events.Kind{events.LinkDown, events.Unreachable, events.LinkBroken, events.CutOff, events.LeadersMoved}
+var ofLinks = []events.Kind{events.LinkDown, events.Unreachable, events.LinkBroken, events.CutOff, events.ISRShrunk}
 
 var namedFaults = []namedFault{
 	{"crash", func(w *world, n *node, length time.Duration) {
@@ -40,7 +41,7 @@ var namedFaults = []namedFault{
 	{"orderly stop", func(w *world, n *node, _ time.Duration) { w.nemesis.stopNode(n) }, []events.Kind{events.NodeStops}, 3},
 	{"freeze", func(_ *world, n *node, length time.Duration) {
 		n.process.freeze(length)
-	}, []events.Kind{events.NodePaused, events.LinkDown, events.LeadersMoved}, 3},
+	}, []events.Kind{events.NodePaused, events.LinkDown}, 3},
 	{"node cut off", func(w *world, n *node, _ time.Duration) {
 		for _, other := range w.nodes {
 			w.nemesis.block(n, other)
@@ -54,7 +55,7 @@ var namedFaults = []namedFault{
 	}, ofLinks, 3},
 	{"disk hangs", func(_ *world, n *node, _ time.Duration) {
 		n.disk.hung = true
-	}, []events.Kind{events.DiskHangs, events.DiskSlow, events.LeadersMoved}, 3},
+	}, []events.Kind{events.DiskHangs, events.DiskSlow, events.WritesStalled}, 1},
 	{"disk full", func(_ *world, n *node, _ time.Duration) {
 		n.disk.full, n.disk.faulted = true, true
 	}, []events.Kind{events.DiskFull, events.NodeFailed}, 1},
@@ -73,7 +74,7 @@ func eventOptions(seed uint64) options {
 	nodes := []int{3, 3, 1, 5}[seed%4]
 	o := withWriters(options{
 		seed: seed, nodes: nodes, topics: []topic{{"events", 6, int16(min(nodes, 3))}}, hangs: true,
-		reconciling: "TestEventSeeds", repairAfter: time.Hour, peerSilence: 4 * time.Second,
+		reconciling: "TestEventSeeds", repairAfter: time.Hour,
 	}, func(w *world, load writers) {
 		load.setPause(time.Second)
 		w.pass(40 * time.Second)
@@ -102,16 +103,18 @@ func (w *world) expectNamed(fault namedFault, load writers) {
 	n.disk.fail = nil
 	w.must("all nodes serve", w.serving)
 	w.awaitAcks(load)
-	w.pass(20 * time.Second)
-	if waits := load.waits(began); w.broken != nil || waits[len(waits)-1] < disturbance {
+	w.pass(time.Minute) // The leaderships return after a probation.
+	waits := load.waits(began)
+	if w.broken != nil || waits[len(waits)-1] < disturbance {
 		return
 	}
 	w.exposure["faults that disturbed a client"]++
-	timeline := w.events(began.Add(-time.Second)) // A pause counts from the last sign of life.
+	timeline := w.events(began.Add(-2 * time.Second)) // A pause counts from the last sign of life.
 	w.expect(slices.ContainsFunc(timeline, func(e events.Event) bool {
 		return slices.Contains(fault.kinds, e.Kind) && slices.Contains(e.Nodes, n.id) &&
 			strings.Contains(e.Text, fmt.Sprint("node ", n.id))
-	}), "no event names the fault %q of node %d:\n%s", fault.name, n.id, textOf(timeline))
+	}), "no event names the fault %q of node %d, which lasted %v and delayed a record by %v:\n%s", fault.name, n.id, length,
+		waits[len(waits)-1], textOf(timeline))
 }
 
 // events asks the nodes that run for their events since a time, as another node would, and merges them.

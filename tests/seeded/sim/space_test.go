@@ -76,8 +76,8 @@ type spaceRun struct {
 
 // bound is what moves may bring to a disk during an event.
 type bound struct {
-	bytes  int64    // that may be in use
-	before int64    // that were in use at the beginning
+	bytes  int64 // that may be in use
+	before int64 // that were in use at the beginning
 }
 
 func runSpace(w *world, load writers) {

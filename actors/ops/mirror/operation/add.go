@@ -28,9 +28,11 @@ const (
 	minRate = 1 << 10
 )
 
+const maxPatternBytes = 249
+
 var (
 	namePattern  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-	topicPattern = regexp.MustCompile(`^[A-Za-z0-9._*?-]{1,249}$`)
+	topicPattern = regexp.MustCompile(`^[A-Za-z0-9._*?-]+$`) // A counted repetition would slow down every start.
 )
 
 // validateSource checks what a connection to a source needs.
@@ -63,7 +65,7 @@ func validate(mirror *image.Mirror) error {
 		return fmt.Errorf("--max-lag must be %v or more", 2*api.CurrentWithin)
 	}
 	for _, pattern := range patterns {
-		if !topicPattern.MatchString(pattern) {
+		if len(pattern) > maxPatternBytes || !topicPattern.MatchString(pattern) {
 			return fmt.Errorf("%.80q is neither the name of a topic nor a pattern with * and ?", pattern)
 		}
 	}
