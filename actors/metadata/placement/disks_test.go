@@ -2,6 +2,7 @@ package placement_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -87,6 +88,30 @@ func TestRenewalsTakeWhatFitsAndTheRestWaits(t *testing.T) {
 	}
 	if len(plan.Arrivals[3]) != 4 || reserved != 2 {
 		t.Errorf("got the arrivals %v", plan.Arrivals)
+	}
+}
+
+func TestARenewedReplicaKeepsItsRoomWhileNoLeaderNamesItAsALearner(t *testing.T) {
+	c := newCluster(t, "---")
+	c.create(3, 3, sized(35*gib))
+	in := c.inputWithDisks(func(node int32) []int64 {
+		return []int64{map[bool]int64{true: 100 * gib, false: 1000 * gib}[node == 3]}
+	}, func(node int32, p image.Partition) int {
+		if node == 3 && p.Index > 0 {
+			return failedDisk
+		}
+		return 0
+	})
+	var renewed wal.GroupID
+	for _, p := range c.partitions {
+		if p.Index == 1 {
+			renewed = p.Group
+		}
+	}
+	maps.DeleteFunc(in.Offline, func(replica placement.Replica, _ time.Duration) bool { return replica.Group == renewed })
+	in.DiskFailed = func(group wal.GroupID, _ uint64) bool { return group != renewed }
+	if plan := placement.Reconcile(in); len(plan.Moves) != 0 {
+		t.Errorf("got %+v, which takes the disk from 70 to 105 %%", plan.Moves)
 	}
 }
 

@@ -138,7 +138,9 @@ func (m *model) addPartition(topic *image.Topic, stored *image.Partition, racks 
 		if stays {
 			p.replicas = append(p.replicas, n)
 		}
-		if !p.countOnDisk(n, stays) && stays && !offline && p.catchesUpOn(n) {
+		// During an election nobody names the learners, but a replica without bytes still has them all to copy.
+		if !p.countOnDisk(n, stays) && stays && !offline &&
+			(p.catchesUpOn(n) || p.Bytes > 0 && !m.diskFailed(&p, replica)) {
 			m.unplaced = append(m.unplaced, unplacedReplica{len(m.partitions), n})
 		}
 	}
