@@ -42,7 +42,6 @@ func TestRegistryCreatesItsTopicWithTheFirstWrite(t *testing.T) {
 		}
 		large := sr.Schema{Schema: `{"type":"record","name":"b","fields":[],"doc":"` + strings.Repeat(`\"`, 500_000) + `"}`}
 		c.succeed(c.nodes[2].api.RegisterSchema(c.ctx, "b", large, -1, -1))
-		c.setConfigs("deletion.protection=false")
 		c.setConfigs("max.message.bytes=1000")
 		c.restart()
 		if _, err := c.nodes[0].api.RegisterSchema(c.ctx, "again", large, -1, -1); err == nil || !strings.Contains(err.Error(), "max.message.bytes") {

@@ -79,7 +79,7 @@ var All = [...]Topic{
 		Factors: []string{defaultFactor, offsetsFactor},
 	},
 	{
-		Name: Schemas, Feature: Registry, Policy: compact, Floors: stateFloors,
+		Name: Schemas, Feature: Registry, Policy: compact, // A low max.message.bytes only refuses large schemas.
 		Factors: []string{defaultFactor, offsetsFactor},
 	},
 }
