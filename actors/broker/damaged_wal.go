@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -67,10 +68,10 @@ func (r *resources) allInSync() bool {
 
 // skipEntry is the group.Skip of all groups.
 func (r *resources) skipEntry(
-	group wal.GroupID, machine []byte, entries []applier.Entry, term uint64,
+	id wal.GroupID, machine []byte, entries []applier.Entry, term uint64,
 ) []byte {
-	if group == image.MetadataGroup {
-		return metadata.SkipEntry(r.current.Image(), entries)
+	if id == image.MetadataGroup {
+		return metadata.SkipEntry(r.current.Image(), entries, group.MaxSalvages(term))
 	}
 	return partition.SkipEntry(machine, entries, term)
 }

@@ -37,17 +37,18 @@ func firstIDOf(serial int64) int64 {
 // SkipEntry returns an entry that takes the producer ids of lost entries, and their ids of Raft groups unless
 // an older version has to read it; see group.Skip. i is the newest image that this node has. A salvaged
 // replica has applied nothing after its checkpoint, so the versions of the brokers are in entries too.
-func SkipEntry(i *image.Image, entries []applier.Entry) []byte {
-	return skipEntry(i, entries, SkippedProducerIDs)
+// salvages bounds the losses so far, including this one.
+func SkipEntry(i *image.Image, entries []applier.Entry, salvages int) []byte {
+	return skipEntry(i, entries, SkippedProducerIDs, salvages)
 }
 
 // SkipGroupsEntry is SkipEntry for a voter whose own log is intact, and that continues without the others.
 // Its replicas have all that it has assigned to them, so it does not count for MayHaveGoneBack.
 func SkipGroupsEntry(i *image.Image, entries []applier.Entry) []byte {
-	return skipEntry(i, entries, blockSize)
+	return skipEntry(i, entries, blockSize, 1)
 }
 
-func skipEntry(i *image.Image, entries []applier.Entry, producerIDs int32) []byte {
+func skipEntry(i *image.Image, entries []applier.Entry, producerIDs int32, salvages int) []byte {
 	for _, entry := range entries {
 		if command, err := metadatapb.DecodeCommand(entry.Data); err == nil { // The applier reports others.
 			i, _ = i.Apply(command)
@@ -56,7 +57,7 @@ func skipEntry(i *image.Image, entries []applier.Entry, producerIDs int32) []byt
 	skip := &metadatapb.AllocateProducerIds{Count: producerIDs}
 	command := &metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}}
 	if i.Reads(image.SalvageFormat) {
-		command.Format, skip.SkippedGroups = image.SalvageFormat, image.SkippedGroups
+		command.Format, skip.SkippedGroups = image.SalvageFormat, image.GroupsToSkip(i, salvages)
 	}
 	return metadatapb.EncodeCommand(command)
 }

@@ -49,7 +49,7 @@ func TestASkipTakesGroupIDsIfTheUnappliedEntriesShowThatAllBrokersReadThat(t *te
 		for _, command := range commands {
 			entries = append(entries, applier.Entry{Data: metadatapb.EncodeCommand(command)})
 		}
-		skip, err := metadatapb.DecodeCommand(SkipEntry(image.New(), entries))
+		skip, err := metadatapb.DecodeCommand(SkipEntry(image.New(), entries, 1))
 		if err != nil || skip.GetAllocateProducerIds().GetSkippedGroups() > 0 != skips {
 			t.Errorf("format %d: got %v and %v", format, skip, err)
 		}

@@ -38,6 +38,10 @@ const (
 	forgottenTerms = 1 << 12
 )
 
+// MaxSalvages returns how often the replicas of a group can have been salvaged, one after the other, by the
+// time of a term.
+func MaxSalvages(term uint64) int { return int(term / forgottenTerms) }
+
 // Salvaged returns the state with which a replica continues after its WAL was damaged. It returns false for
 // the only member of a group, whose lost entries nobody can send again.
 func Salvaged(found wal.InspectedGroup) (state wal.State, replicated bool) {

@@ -52,6 +52,7 @@ const (
 	AwaitsReplicas Stall = iota + 1 // Another replica is absent, or has a newer log.
 	LacksEntries                    // This replica has had entries that nobody has now.
 	AwaitsNewGroup                  // The same, and no operator is needed; see recovery_salvage.go.
+	LacksAll                        // No replica of the metadata has even its first entry.
 )
 
 // Stall returns why the replica has no leader after a salvage.
@@ -69,6 +70,9 @@ func (s Stall) Describe(name string) string {
 			text += "; if all run and this stays, use chronik-server recover on a node that does not say so"
 		}
 		return text
+	case LacksAll:
+		return "has lost all of meta, and so have the other replicas that it knows: start all other nodes; " +
+			"if they run or are gone, and this stays, restore the cluster from a backup"
 	case AwaitsNewGroup:
 		return "has lost recent entries of " + name + ", which continues without them once its replicas and " +
 			"the controller run, and all nodes have this version"
@@ -270,6 +274,8 @@ func (c *Core) stall() Stall {
 		return 0
 	case !c.lacksEntries():
 		return AwaitsReplicas
+	case !c.defersLoss && c.last <= bootstrapIndex:
+		return LacksAll
 	case !c.mayLose():
 		return LacksEntries
 	case c.defersLoss:

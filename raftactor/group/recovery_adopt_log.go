@@ -92,7 +92,11 @@ func (config *Config) completed(s wal.State) wal.State {
 	if config.SkipsAfter == nil {
 		return s
 	}
-	for range config.SkipsAfter(endOf(s).term) {
+	reached := endOf(s).term
+	if r != nil && r.flags&flagRewritten != 0 { // The term of a salvage's filler proves no skip of that term.
+		reached = min(reached, r.floor.term)
+	}
+	for range config.SkipsAfter(reached) {
 		term, end := max(config.Term, s.Hard.Term), endOf(s)
 		entries, _ := Proposals(s, end.index)
 		data := config.Skip(config.Group, s.Checkpoint.Machine, entries, term)

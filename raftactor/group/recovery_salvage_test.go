@@ -316,3 +316,16 @@ func TestARewrittenLogYieldsToAGroupThatHasGrown(t *testing.T) {
 		state, _ = Salvaged(wal.InspectedGroup{State: state, Consistent: endOf(state).index, Uncertain: true})
 	}
 }
+
+func TestTheFillerOfASalvageDoesNotStandForTheSkipsThatItReplaces(t *testing.T) {
+	const intactTerm, skippedTerm = 2, 1 << 20
+	intact := wal.State{Checkpoint: wal.Checkpoint{Index: 5, Term: intactTerm}}
+	filled := intact
+	filled.Hard.Term, filled.Entries = skippedTerm, []wal.Entry{{Term: skippedTerm, Index: 6}}
+	state := Rewritten(wal.InspectedGroup{State: intact, Consistent: 5, Last: 9, Uncertain: true}, filled)
+	var reached uint64
+	config := Config{SkipsAfter: func(term uint64) int { reached = term; return 0 }}
+	if config.completed(state); reached != intactTerm {
+		t.Errorf("the skips are counted from term %d, want %d", reached, intactTerm)
+	}
+}

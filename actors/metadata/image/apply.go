@@ -158,9 +158,9 @@ func (i *Image) allocateProducerIDs(c *metadatapb.AllocateProducerIds) (Event, e
 	}
 	first := i.nextProducerID
 	i.nextProducerID += count
-	if count := c.GetSkippedGroups(); count > 0 {
+	for range min(c.GetSkippedGroups()/SkippedGroups, maxCountedLosses) {
 		i.groupSkips = append(slices.Clip(i.groupSkips), uint64(i.nextGroup))
-		i.nextGroup += wal.GroupID(count)
+		i.nextGroup += SkippedGroups
 	}
 	return ProducerIDsAllocated{Broker: c.GetBroker(), First: first, Count: count}, nil
 }

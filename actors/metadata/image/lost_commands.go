@@ -26,6 +26,12 @@ const (
 	maxCountedLosses = 16
 )
 
+// GroupsToSkip returns how many ids of groups the metadata skips after a loss. The lost commands may include
+// the skips of earlier losses, so each salvage that the image has no skip for counts as a loss too.
+func GroupsToSkip(i *Image, salvages int) uint32 {
+	return uint32(min(max(1, salvages-len(i.groupSkips)), maxCountedLosses)) * SkippedGroups
+}
+
 // lossesAfter returns how often the metadata has continued after a loss since it created a group.
 func (i *Image) lossesAfter(group wal.GroupID) int {
 	earlier, _ := slices.BinarySearch(i.groupSkips, uint64(group)+1)

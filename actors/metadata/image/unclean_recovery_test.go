@@ -61,6 +61,20 @@ func TestARecoveryPassesOverThoseThatLostMetadataMayHaveHad(t *testing.T) {
 	}
 }
 
+func TestASecondLossOfTheMetadataPassesOverAFirstThatItHides(t *testing.T) {
+	kept, _ := apply(t, cluster(t, 3), create("a", topicID(1), nil, []int32{1}))
+	skipsAfter := func(salvages int) int {
+		skip := &metadatapb.AllocateProducerIds{Count: 1, SkippedGroups: image.GroupsToSkip(kept, salvages)}
+		i, _ := apply(t, kept, &metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}})
+		recovery := &metadatapb.Succession{Group: uint64(i.Topic("a").Partitions[0].Group), Found: true, Skips: true}
+		i, _ = apply(t, i, forceReconfigure(topicID(1), recovery, 1))
+		return image.GroupsAfter(i.Topic("a").Partitions[0], 1)
+	}
+	if first, second := skipsAfter(1), skipsAfter(2); second <= first {
+		t.Errorf("a recovery skips %d times after the first loss, and %d times after the second", first, second)
+	}
+}
+
 func TestAReportNamesAllPartitions(t *testing.T) {
 	i, _ := apply(t, cluster(t, 1), create("a", topicID(1), nil, slices.Repeat([][]int32{{1}}, 22)...))
 	lost := &metadatapb.ReassignPartitions{Id: reassign(topicID(1), nil).GetReassignPartitions().GetId()}

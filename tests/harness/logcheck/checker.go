@@ -179,9 +179,9 @@ func (c *Checker) Endanger(partition string, offsets Range) {
 	p.dangers = append(p.dangers, danger{Range: offsets})
 }
 
-// Outdated names a record that was sent before a damage, and never acknowledged. A deposed leader may still
-// have it where its successor has acknowledged another one. If all copies of that one are lost, no disk can
-// tell, so the outdated record may take its offset once the loss is reported.
+// Outdated names a record that was sent before a loss is reported, and never acknowledged. A deposed leader
+// may have it where its successor has acknowledged another one. If all copies of that one are lost, no disk
+// can tell, so the outdated record may take its offset once the loss is reported.
 func (c *Checker) Outdated(partition string, r Record) {
 	p := c.lock(partition)
 	defer c.mu.Unlock()

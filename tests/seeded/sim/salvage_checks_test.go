@@ -25,6 +25,7 @@ type salvageRun struct {
 	waiting  map[*node]bool // the nodes that have said that their metadata waits for the others
 
 	hasLostMetadata bool
+	needsRestore    bool // All nodes were damaged, and one has said that none has any metadata.
 }
 
 type replicaPlace struct {
@@ -61,11 +62,7 @@ func (r *salvageRun) endanger(nodes []*node) {
 	for _, n := range w.cluster {
 		r.noteEnds(n)
 	}
-	for _, sent := range w.ledger.transactions {
-		if write := sent.Writes[0]; sent.Outcome != history.Committed {
-			r.logs.Outdated(write.Place.String(), write.Value)
-		}
-	}
+	r.noteOutdated()
 	for _, place := range w.places {
 		var offsets logcheck.Range
 		p, _ := w.image.Topic(place.Topic).Partition(place.Partition)
@@ -85,6 +82,16 @@ func (r *salvageRun) endanger(nodes []*node) {
 	}
 }
 
+// noteOutdated names the records that only a deposed leader may have. One that was frozen or cut off takes
+// records until a new group replaces its own, so this is repeated at each report.
+func (r *salvageRun) noteOutdated() {
+	for _, sent := range r.world.ledger.transactions {
+		if write := sent.Writes[0]; sent.Outcome != history.Committed {
+			r.logs.Outdated(write.Place.String(), write.Value)
+		}
+	}
+}
+
 // noteReports passes on the reports of loss that no node has had before.
 func (r *salvageRun) noteReports(i *image.Image) {
 	losses, _ := image.Losses(i)
@@ -93,6 +100,7 @@ func (r *salvageRun) noteReports(i *image.Image) {
 			continue
 		}
 		r.reports[loss] = true
+		r.noteOutdated()
 		r.world.log("the cluster reports: %s", loss.Text)
 		if strings.Contains(loss.Text, metadataName) { // Its versions have gone back.
 			r.world.image, r.hasLostMetadata = i, true
@@ -107,7 +115,7 @@ func (r *salvageRun) noteReports(i *image.Image) {
 
 // hasLostTopic reports whether the creation of a topic is among the lost changes that the metadata has reported.
 func (r *salvageRun) hasLostTopic() bool {
-	return r.hasLostMetadata && slices.ContainsFunc(r.world.options.topics, func(t topic) bool {
+	return r.needsRestore || r.hasLostMetadata && slices.ContainsFunc(r.world.options.topics, func(t topic) bool {
 		return r.world.image.Topic(t.name) == nil
 	})
 }

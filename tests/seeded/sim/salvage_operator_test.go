@@ -40,6 +40,8 @@ func (r *salvageRun) noteAdvice(n *node, line []byte) {
 	switch {
 	case strings.HasPrefix(entry.Message, "this node has lost recent entries"):
 		r.waiting[n] = r.waiting[n] || name == metadataName
+	case strings.HasPrefix(entry.Message, "this node has lost all of meta"):
+		r.needsRestore = len(r.damaged) == len(r.world.cluster)
 	case entry.Message == "cannot fetch damaged records again", entry.Message == "damaged records were fetched again":
 		name, isAdvised = fmt.Sprintf("%s-%d", entry.Topic, entry.Partition), strings.HasPrefix(entry.Message, "cannot")
 	case entry.Message == "replicas have different records":

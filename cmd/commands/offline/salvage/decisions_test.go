@@ -106,7 +106,7 @@ func TestGivingUpMetadata(t *testing.T) {
 	findings := fmt.Sprint(must(Salvage(t.Context(), n.Options)).Findings)
 	expect(t, findings, strings.Contains(findings, "users and ACLs are given up"), "true")
 	n.start()
-	skip := applier.Entry{Term: 3, Index: 4, Data: metadata.SkipEntry(image.New(), nil)}
+	skip := applier.Entry{Term: 3, Index: 4, Data: metadata.SkipEntry(image.New(), nil, 1)}
 	must(n.machines[image.MetadataGroup].Apply([]applier.Entry{skip}))
 	expect(t, "ids skipped", n.current.Image().NextProducerID() >= skippedProducerIDs, "true")
 	expect(t, "records", len(n.read("a")), "4")
