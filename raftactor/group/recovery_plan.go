@@ -55,7 +55,7 @@ func PlanRecovery(reported []ReplicaState, listed []uint64, gone func(replica ui
 	plan := RecoveryPlan{InitialVoters: p.initialVoters()}
 	plan.Lossless = len(plan.InitialVoters) > 0 && p.lossless(plan.InitialVoters[0])
 	if !plan.Lossless {
-		plan.Salvaged, plan.Skips = p.salvage(append(slices.Clip(plan.InitialVoters), 0)[0], reported)
+		plan.Salvaged, plan.Skips = p.salvage(append(slices.Clip(plan.InitialVoters), 0)[0], reported, listed)
 	}
 	for _, m := range p.possible {
 		who := m.members()

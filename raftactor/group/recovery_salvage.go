@@ -61,7 +61,9 @@ func (s *ReplicaState) floor() logEnd {
 
 // salvage returns RecoveryPlan.Salvaged and Skips for a recovery that is not lossless. seed is 0 if no log is
 // left. all includes the replicas that know no membership.
-func (p *recoveryPlanner) salvage(seed uint64, all []ReplicaState) (isPermitted, skips bool) {
+func (p *recoveryPlanner) salvage(
+	seed uint64, all []ReplicaState, listed []uint64,
+) (isPermitted, skips bool) {
 	first := new(ReplicaState)
 	if at := slices.IndexFunc(all, func(s ReplicaState) bool { return s.Replica == seed }); at >= 0 {
 		first = &all[at]
@@ -71,8 +73,10 @@ func (p *recoveryPlanner) salvage(seed uint64, all []ReplicaState) (isPermitted,
 		possible = append(possible, Membership{Voters: m.Voters})
 	}
 	isOpenEnded := hasQuorumOf(possible, func(id uint64) bool {
+		// A lost entry has removed a voter that is no longer listed, so later quorums did not need it.
+		hasLeft := !slices.Contains(listed, id) && !answered(all, id)
 		return slices.ContainsFunc(all, func(s ReplicaState) bool {
-			return s.Replica == id && s.has(flagOpenEnded)
+			return (s.Replica == id || hasLeft) && s.has(flagOpenEnded)
 		})
 	})
 	var lacksData, exceedsFillers bool

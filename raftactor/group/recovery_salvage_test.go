@@ -3,6 +3,7 @@ package group
 import (
 	"flag"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -314,6 +315,20 @@ func TestARewrittenLogYieldsToAGroupThatHasGrown(t *testing.T) {
 			t.Errorf("after %d salvages, alone: got %+v", salvages, plan)
 		}
 		state, _ = Salvaged(wal.InspectedGroup{State: state, Consistent: endOf(state).index, Uncertain: true})
+	}
+}
+
+func TestAVoterThatHasLeftDoesNotKeepASalvagedOneWaiting(t *testing.T) {
+	own := ReplicaState{
+		Replica: 1, Memberships: []Membership{{Voters: []uint64{1, 2}}}, LastTerm: 2, Last: 5, Abstains: true, HasFormerLog: true,
+		Bounds: &Bounds{FloorTerm: 2, Floor: 5, CeilingTerm: math.MaxUint64, Flags: flagOpenEnded | flagStalled},
+	}
+	isGone := func(uint64) bool { return true }
+	if plan := PlanRecovery([]ReplicaState{own}, []uint64{1}, isGone); !plan.Salvaged || !plan.Skips {
+		t.Errorf("got %+v after the other voter was removed", plan)
+	}
+	if plan := PlanRecovery([]ReplicaState{own}, []uint64{1, 2}, isGone); plan.Salvaged {
+		t.Errorf("got %+v, although the old disk of the other voter may have all entries", plan)
 	}
 }
 
