@@ -17,7 +17,9 @@ type Doubt struct {
 	// IsGivenUp is set for the fillers of a salvage (given_up.go), and unset for a difference (digest.go).
 	IsGivenUp bool
 
-	isWrong, mayCopy bool // guarded by Shared.mu
+	// These are guarded by Shared.mu.
+	isWrong, mayCopy bool
+	copyFrom         protocol.Offset
 }
 
 // Doubts returns those of the open logs, by group and offset. The same doubt is the same pointer in each

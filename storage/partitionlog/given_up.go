@@ -111,7 +111,7 @@ func (f *files) setGivenUp(ranges []offsetRange) {
 // avoidGivenUp ends a query before the next range that is not confirmed, or fails if it begins in one.
 func (f *files) avoidGivenUp(q *query) error {
 	for _, r := range f.givenUp() {
-		if q.isCopied && f.shared.mayCopy(f.group, r) {
+		if q.isCopied && f.shared.mayCopy(f.group, r, q.from) {
 			continue
 		}
 		if r.Base <= q.from && q.from < r.Next {
@@ -125,18 +125,19 @@ func (f *files) avoidGivenUp(q *query) error {
 	return nil
 }
 
-// AllowCopies lets other replicas copy the fillers of a Doubt that IsGivenUp. Consumers still get none.
-func (s *Shared) AllowCopies(d *Doubt) {
+// AllowCopies lets other replicas copy the fillers of a Doubt that IsGivenUp, from an offset on. Consumers
+// still get none.
+func (s *Shared) AllowCopies(d *Doubt, from protocol.Offset) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d.mayCopy = true
+	d.mayCopy, d.copyFrom = true, from
 }
 
-func (s *Shared) mayCopy(group wal.GroupID, r offsetRange) bool {
+func (s *Shared) mayCopy(group wal.GroupID, r offsetRange, from protocol.Offset) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.ContainsFunc(s.doubts[group], func(d *Doubt) bool {
-		return d.mayCopy && r == offsetRange{d.Base, d.Next}
+		return d.mayCopy && max(from, r.Base) >= d.copyFrom && r == offsetRange{d.Base, d.Next}
 	})
 }
 

@@ -25,7 +25,8 @@ import (
 //	one has some, and is blocked        reports the loss, and lets that one copy its fillers; then asks again
 //
 // A replica is blocked by this one if its log ends inside the range, or if it has given up a larger range
-// that overlaps it. Neither could be copied from the other then.
+// that overlaps it. Neither could be copied from the other then. Only the fillers after the longest such log
+// may be copied, or a third replica would get fillers for records that the blocked one keeps.
 
 // confirmRounds is how often the other replicas must have had no record. One that has just found its leader
 // has yet to apply its entries.
@@ -35,13 +36,14 @@ const confirmRounds = 3
 type holding struct {
 	HasRecords bool
 	IsBehind   bool            // Its log ends before the range does.
+	End        protocol.Offset // of its log, or 0 if its version does not say
 	GivenUp    protocol.Offset // the length of its own range that overlaps the requested one, or 0
 }
 
 func (a *actor) askForRecords(c *kit.Context, on *shard.Shard, d *partitionlog.Doubt) {
 	r := request{versionRecords, d.TopicID, d.Partition, d.Base, int32(min(d.Next-d.Base, math.MaxInt32))}
 	a.ask(c, r, nil, func(c *kit.Context, answers []answer) {
-		isHeld, isBlocking, isComplete := a.findRecords(d, answers)
+		isHeld, blockedAt, isComplete := a.findRecords(d, answers)
 		if a.surveys.rounds[d]++; isHeld || !isComplete {
 			a.surveys.rounds[d] = 0
 		}
@@ -49,15 +51,17 @@ func (a *actor) askForRecords(c *kit.Context, on *shard.Shard, d *partitionlog.D
 			c.Guard(func() { on.Shared.SetWrong(d, isHeld) })
 		}
 		if len(answers) == 0 || a.surveys.rounds[d] >= confirmRounds {
-			a.confirmLoss(c, on, d, isBlocking)
+			a.confirmLoss(c, on, d, blockedAt)
 		}
 	})
 }
 
-// findRecords reports whether a replica that is not blocked has records of a range, whether a blocked one
-// has, and whether all have answered.
-func (a *actor) findRecords(d *partitionlog.Doubt, answers []answer) (isHeld, isBlocking, isComplete bool) {
-	isComplete = true
+// findRecords reports whether a replica that is not blocked has records of a range, and whether all have
+// answered. blockedAt is the offset from which a blocked one with records needs the fillers, or NoOffset.
+func (a *actor) findRecords(
+	d *partitionlog.Doubt, answers []answer,
+) (isHeld bool, blockedAt protocol.Offset, isComplete bool) {
+	blockedAt, isComplete = protocol.NoOffset, true
 	p, _ := a.options.Image().TopicByID(d.TopicID).Partition(d.Partition)
 	for _, answered := range answers {
 		var h holding
@@ -69,21 +73,29 @@ func (a *actor) findRecords(d *partitionlog.Doubt, answers []answer) (isHeld, is
 		if _, err := binary.Decode(answered.body, binary.BigEndian, &h); err != nil {
 			isComplete = false
 		}
-		own := d.Next - d.Base
-		isBlocked := h.IsBehind || h.GivenUp > own || h.GivenUp == own && a.options.NodeID < answered.node
-		isHeld, isBlocking = isHeld || h.HasRecords && !isBlocked, isBlocking || h.HasRecords && isBlocked
+		switch own := d.Next - d.Base; {
+		case !h.HasRecords:
+		case h.IsBehind:
+			blockedAt = max(blockedAt, h.End, d.Base)
+		case h.GivenUp > own || h.GivenUp == own && a.options.NodeID < answered.node:
+			blockedAt = max(blockedAt, d.Base)
+		default:
+			isHeld = true
+		}
 	}
-	return isHeld, isBlocking, isComplete
+	return isHeld, blockedAt, isComplete
 }
 
-func (a *actor) confirmLoss(c *kit.Context, on *shard.Shard, d *partitionlog.Doubt, isBlocking bool) {
+func (a *actor) confirmLoss(
+	c *kit.Context, on *shard.Shard, d *partitionlog.Doubt, blockedAt protocol.Offset,
+) {
 	if !a.options.IsCurrent() || !a.options.ReportLoss(d, fmt.Sprintf(
 		"the salvage of node %d has given up records of %s-%d that no replica has, among the offsets %d to %d",
 		a.options.NodeID, d.Topic, d.Partition, d.Base, d.Next-1)) {
 		return
 	}
-	if isBlocking {
-		c.Guard(func() { on.Shared.AllowCopies(d) })
+	if blockedAt != protocol.NoOffset {
+		c.Guard(func() { on.Shared.AllowCopies(d, blockedAt) })
 		return
 	}
 	var err error
@@ -116,8 +128,8 @@ func (a *actor) serveRecords(r request) ([]byte, error) {
 	if h.HasRecords, err = on.Shared.HasRecords(replica.Group, r.Offset, next); err != nil {
 		return nil, err
 	}
-	h.IsBehind = replica.View().End() < next
-	if !h.HasRecords && h.IsBehind && partition.MayHaveUnapplied(replica) {
+	h.End = replica.View().End()
+	if h.IsBehind = h.End < next; !h.HasRecords && h.IsBehind && partition.MayHaveUnapplied(replica) {
 		return nil, errors.New("the replica may have entries that it has not applied")
 	}
 	return binary.Append(nil, binary.BigEndian, h)
