@@ -164,9 +164,26 @@ func (c *PartCache) Tick() {
 			}
 		}
 	}
-	blocked := c.takeBlocked()
+	blocked, unread := c.takeBlocked(), c.newlyUnread()
 	c.mu.Unlock()
 	blocked.wake()
+	for _, part := range unread {
+		part.view.segments[0].closeFile() // The next reader opens it again.
+	}
+}
+
+// newlyUnread returns the idle parts that have just passed keepTicks without a read. They can stay for hours,
+// and need no descriptor for that. A part is at most keepTicks old when it comes to the front of the list.
+func (c *PartCache) newlyUnread() (parts []*cachedPart) {
+	for at := c.parts.idle.Front(); at != nil; at = at.Next() {
+		e := at.Value.(*cacheEntry)
+		if waited := c.ticks - e.touched; waited > 2*keepTicks+1 {
+			break
+		} else if waited == keepTicks+1 && e.part != nil {
+			parts = append(parts, e.part)
+		}
+	}
+	return parts
 }
 
 // Expire is called after each Tick, and removes parts before they are so many ticks old, however often they

@@ -295,6 +295,26 @@ func tieredLog(t testing.TB, s *store) *Log {
 	return l
 }
 
+func TestCachedPartsThatNobodyReadsHoldNoFiles(t *testing.T) {
+	s := newStore(t, 1<<30)
+	v := tieredLog(t, s).View()
+	downloads := 0
+	for range 2 {
+		if all, _ := s.readAll(v, 0, 1000); len(all) != 100 || downloads > 0 && s.served != downloads {
+			t.Fatalf("got %d batches after %d downloads, of which %d are from the first read", len(all), s.served, downloads)
+		}
+		downloads = s.served
+		for range keepTicks + 1 {
+			s.cache.Tick()
+		}
+		for _, e := range s.cache.entries {
+			if e.part != nil && e.part.view.segments[0].handle.Load() != nil {
+				t.Fatalf("%s is open", e.part.view.segments[0].Name())
+			}
+		}
+	}
+}
+
 func TestChangedBytesFromTheBucketAreNeverServed(t *testing.T) {
 	for _, index := range []bool{false, true} {
 		s := newStore(t, 1<<20)
