@@ -14,10 +14,11 @@ import (
 func TestPlantedBugInAMoveIsFound(t *testing.T) {
 	planted.MoveWithoutEntries = true
 	defer func() { planted.MoveWithoutEntries = false }()
-	for seed := *firstSeed; seed < *firstSeed+liarSeeds; seed++ {
+	for seed, runs := *firstSeed, 0; runs < liarSeeds; seed++ {
 		if !hasDisks(seed) {
 			continue
 		}
+		runs++
 		if b := simulate(t, seed, func(disk vfs.FS) vfs.FS { return disk }); errors.Is(b.err, errLost) {
 			t.Logf("found: %v", b.err)
 			return
