@@ -155,7 +155,7 @@ func (t *faultTable) onActorStarted(n *node, path string) {
 			continue
 		}
 		fallen.replaced = true
-		fallen.fault.of.timeline.add("restart of %s", nameActor(n, path))
+		fallen.fault.of.timeline.Add("restart of %s", nameActor(n, path))
 		close(fallen.fault.restarted)
 	}
 }

@@ -1,7 +1,6 @@
 package chroniktest
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -10,10 +9,10 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/chaos/schedule"
 )
 
-// FaultKind is a kind of the faults of Chaos, for the option Without.
+// FaultKind is a kind of the faults of Chaos, for the options With and Without.
 type FaultKind string
 
 const (
@@ -33,14 +32,22 @@ const (
 	LeaderMoves FaultKind = "leader moves"
 	// ProgramKills kill a program of Broker.Go, and restart it some seconds later.
 	ProgramKills FaultKind = "program kills"
+
+	// ProgramStops stop a program of Broker.Go in order, and restart it some seconds later. They need With.
+	ProgramStops FaultKind = "program stops"
+	// SaveErrors make the next calls of Ledger.Save in a program of Broker.Go fail. They need With.
+	SaveErrors FaultKind = "save errors"
 )
 
 var faultKinds = []FaultKind{
 	RequestFaults, ProduceRefusals, ActorFaults, NodeKills, NetworkFaults, DiskFaults, LeaderMoves, ProgramKills,
+	ProgramStops, SaveErrors,
 }
 
-// choice is a fault that a step can inject. inject returns an error if the fault is impossible at this
-// moment, and otherwise how long it should last, which is 0 for a fault that ends by itself.
+// optionalKinds are off by default, so that the seeds of existing tests keep their meaning.
+var optionalKinds = []FaultKind{ProgramStops, SaveErrors}
+
+// choice is a schedule.Choice in the types of this package.
 type choice struct {
 	name   string
 	kind   FaultKind
@@ -64,88 +71,52 @@ var choices = []choice{
 	{"slow disk", DiskFaults, 1, step.slowDisk},
 	{"move", LeaderMoves, 2, step.moveLeader},
 	{"kill a program", ProgramKills, 7, step.killProgram},
+	{"stop a program", ProgramStops, 6, step.stopProgram},
+	{"fail saves", SaveErrors, 6, step.failSaves},
 }
 
 // step is one step of a schedule.
 type step struct {
 	*Broker
-	chooser
-	traffic *traffic
+	schedule.Chooser
 }
 
-var errNoTarget = errors.New("there is nothing that the fault could hit")
-
-func (s step) rankedChoices() []choice {
-	allowed := slices.DeleteFunc(slices.Clone(choices), func(c choice) bool {
-		return slices.Contains(s.plan.without, c.kind)
-	})
-	return rank(s.chooser, allowed, func(c choice) (string, int) { return c.name, c.weight })
+// choices returns those that the options allow.
+func (p *plan) choices() (allowed []schedule.Choice[step]) {
+	for _, c := range choices {
+		isOff := slices.Contains(optionalKinds, c.kind) && !slices.Contains(p.with, c.kind)
+		if isOff || slices.Contains(p.without, c.kind) {
+			continue
+		}
+		inject := func(s step) (schedule.Fault, time.Duration, error) {
+			fault, lasts, err := c.inject(s)
+			return scheduled{fault}, lasts, err
+		}
+		allowed = append(allowed, schedule.Choice[step]{Name: c.name, Weight: c.weight, Inject: inject})
+	}
+	return allowed
 }
 
 // lasting adds the length of an outage, which is longer than chaosSession half of the time.
 func (s step) lasting(fault *Fault, err error) (*Fault, time.Duration, error) {
-	return fault, s.duration("length", time.Second, 2*chaosSession), err
+	return fault, s.Duration("length", time.Second, 2*chaosSession), err
 }
 
 func brief(fault *Fault, err error) (*Fault, time.Duration, error) { return fault, 0, err }
 
-// spoiledAPI is a Kafka API with the errors that a healthy cluster can return for it at any time.
-type spoiledAPI struct {
-	key    kmsg.Key
-	weight int
-	codes  []protocol.Code
-}
-
-var (
-	leaderCodes      = []protocol.Code{protocol.NotLeaderOrFollower}
-	coordinatorCodes = []protocol.Code{protocol.NotCoordinator, protocol.CoordinatorLoadInProgress}
-
-	spoiledAPIs = []spoiledAPI{
-		{kmsg.Produce, 8, []protocol.Code{protocol.NotLeaderOrFollower, protocol.NotEnoughReplicas}},
-		{kmsg.Fetch, 2, leaderCodes},
-		{kmsg.Metadata, 1, nil},
-		{kmsg.OffsetCommit, 4, coordinatorCodes},
-		{kmsg.Heartbeat, 2, coordinatorCodes},
-		{kmsg.ConsumerGroupHeartbeat, 2, coordinatorCodes},
-		{kmsg.AddPartitionsToTxn, 2, coordinatorCodes},
-		{kmsg.AddOffsetsToTxn, 2, coordinatorCodes},
-		{kmsg.TxnOffsetCommit, 4, coordinatorCodes},
-		{kmsg.EndTxn, 4, coordinatorCodes},
-		{kmsg.ShareGroupHeartbeat, 2, coordinatorCodes},
-		{kmsg.ShareFetch, 4, nil},
-		{kmsg.ShareAcknowledge, 4, nil},
-	}
-)
-
 func (s step) spoilRequest() (*Fault, time.Duration, error) {
-	isUnused := func(a spoiledAPI) bool { return !s.traffic.uses(a.key) }
-	used := slices.DeleteFunc(slices.Clone(spoiledAPIs), isUnused)
-	if len(used) == 0 {
-		return nil, 0, errNoTarget
-	}
-	api := rank(s.chooser, used, func(a spoiledAPI) (string, int) { return a.key.Name(), a.weight })[0]
-	requests := s.selectNext(api.key).Times(s.number("times", 1, 3))
-	delay := s.duration("delay", 100*time.Millisecond, 2*chaosSession)
-	switch action := s.number("action", 1, 10); {
-	case action <= 2 && api.codes != nil:
-		return brief(requests.arm(requestfault.Fail, api.codes[s.number("code", 0, len(api.codes)-1)], 0))
-	case action == 3 && api.key == kmsg.Produce:
-		return brief(requests.arm(requestfault.FailAfter, protocol.RequestTimedOut, 0))
-	case action == 4:
-		return brief(requests.Times(1).arm(requestfault.Delay, 0, delay))
-	case action == 5:
-		return brief(requests.Times(1).arm(requestfault.DelayResponse, 0, delay))
-	case action == 6:
-		return brief(requests.arm(requestfault.DropRequest, 0, 0))
-	}
-	return brief(requests.arm(requestfault.DropResponse, 0, 0))
+	return s.onRequests(schedule.SpoilRequest(s.Chooser, s.chaos.Traffic, 2*chaosSession))
 }
 
 func (s step) refuseProduce() (*Fault, time.Duration, error) {
-	if !s.traffic.uses(kmsg.Produce) {
-		return nil, 0, errNoTarget
+	return s.onRequests(schedule.RefuseProduce(s.chaos.Traffic))
+}
+
+func (s step) onRequests(rule requestfault.Fault, err error) (*Fault, time.Duration, error) {
+	if err != nil {
+		return nil, 0, err
 	}
-	return brief(s.selectNext(kmsg.Produce).arm(requestfault.Fail, protocol.UnknownServerError, 0))
+	return brief(s.selectNext(rule.Key).Times(rule.Times).arm(rule.Action, rule.Code, rule.Delay))
 }
 
 func (s step) crashActor() (*Fault, time.Duration, error) {
@@ -166,30 +137,30 @@ func (s step) actor() Target {
 	if topic, index, ok := s.partition(); ok {
 		targets["leader"], targets["leader again"] = LeaderOf(topic, index), LeaderOf(topic, index)
 	}
-	if s.traffic.uses(kmsg.Produce) {
+	if s.chaos.Traffic.Uses(kmsg.Produce) {
 		targets["write"] = WriteRequest()
 	}
-	if group, ok := choose(s.chooser, s.groups(), identity); ok {
+	if group, ok := schedule.Choose(s.Chooser, s.groups(), identity); ok {
 		targets["group"] = GroupCoordinator(group)
 	}
-	if id, ok := choose(s.chooser, s.transactionalIDs(), identity); ok {
+	if id, ok := schedule.Choose(s.Chooser, s.transactionalIDs(), identity); ok {
 		targets["transaction"] = TransactionCoordinator(id)
 	}
-	name, _ := choose(s.chooser, slices.Collect(maps.Keys(targets)), identity)
+	name, _ := schedule.Choose(s.Chooser, slices.Collect(maps.Keys(targets)), identity)
 	return targets[name]
 }
 
 func (s step) crashApplication() (*Fault, time.Duration, error) {
 	var targets []Target
-	if s.traffic.hasActor("producer") {
+	if s.chaos.hasActor("producer") {
 		targets = append(targets, Producer())
 	}
-	if group, ok := choose(s.chooser, s.groups(), identity); ok && s.traffic.hasActor("member") {
+	if group, ok := schedule.Choose(s.Chooser, s.groups(), identity); ok && s.chaos.hasActor("member") {
 		targets = append(targets, Member(group), Child(group))
 	}
-	target, ok := choose(s.chooser, targets, Target.String)
+	target, ok := schedule.Choose(s.Chooser, targets, Target.String)
 	if !ok {
-		return nil, 0, errNoTarget
+		return nil, 0, schedule.ErrNoTarget
 	}
 	return brief(s.strike(target, kit.Panic, 0))
 }
@@ -205,12 +176,12 @@ func (s step) killCluster() (*Fault, time.Duration, error) { return s.lasting(s.
 // since the cluster may have no quorum then.
 func (s step) killUntilEnd(nodes []*node) (*Fault, error) {
 	fault, kill := s.newFault("kill %s", nameNodes(nodes)), (*node).kill
-	if s.number("power", 1, 2) == 1 {
+	if s.Number("power", 1, 2) == 1 {
 		fault, kill = s.newFault("power off %s", nameNodes(nodes)), (*node).powerOff
 	}
 	return fault, s.tryChange(func() error {
 		if slices.ContainsFunc(nodes, func(n *node) bool { return n.current.Load() == nil }) {
-			return errNoTarget
+			return schedule.ErrNoTarget
 		}
 		fault.begin(func() {
 			_ = s.tryChange(func() error { return each(nodes, (*node).keepRunning) }) // It fails only after the test.
@@ -223,7 +194,7 @@ func (s step) killUntilEnd(nodes []*node) (*Fault, error) {
 func (s step) cutNode() (*Fault, time.Duration, error) {
 	id, other := s.twoNodes()
 	if id == other {
-		return nil, 0, errNoTarget
+		return nil, 0, schedule.ErrNoTarget
 	}
 	return s.lasting(s.newFault("cut off node %d", id).begin(s.cutFromNodes(s.nodes[id-1].Host())), nil)
 }
@@ -234,7 +205,7 @@ func (s step) cutLink() (*Fault, time.Duration, error) {
 
 func (s step) slowDisk() (*Fault, time.Duration, error) {
 	id, _ := s.twoNodes()
-	return s.lasting(s.Broker.slowDisk(id, s.duration("delay", 50*time.Millisecond, 3*time.Second)))
+	return s.lasting(s.Broker.slowDisk(id, s.Duration("delay", 50*time.Millisecond, 3*time.Second)))
 }
 
 // moveTime bounds a leader move of Chaos, which another fault may prevent.
@@ -244,7 +215,7 @@ func (s step) moveLeader() (*Fault, time.Duration, error) {
 	topic, index, ok := s.partition()
 	to, other := s.twoNodes()
 	if !ok || to == other {
-		return nil, 0, errNoTarget
+		return nil, 0, schedule.ErrNoTarget
 	}
 	if leader, err := s.awaitLeader(topic, index, 0); err == nil && leader == s.nodes[to-1] {
 		to = other
@@ -255,7 +226,7 @@ func (s step) moveLeader() (*Fault, time.Duration, error) {
 func (s step) cutProgram() (*Fault, time.Duration, error) {
 	program, ok := s.program()
 	if !ok {
-		return nil, 0, errNoTarget
+		return nil, 0, schedule.ErrNoTarget
 	}
 	return s.lasting(program.cut())
 }
@@ -263,7 +234,23 @@ func (s step) cutProgram() (*Fault, time.Duration, error) {
 func (s step) killProgram() (*Fault, time.Duration, error) {
 	program, ok := s.program()
 	if !ok || !program.kill() {
-		return nil, 0, errNoTarget
+		return nil, 0, schedule.ErrNoTarget
 	}
 	return s.lasting(s.newFault("kill program %s", program.name).begin(program.start), nil)
+}
+
+func (s step) stopProgram() (*Fault, time.Duration, error) {
+	program, ok := s.program()
+	if !ok || !program.stop() {
+		return nil, 0, schedule.ErrNoTarget
+	}
+	return s.lasting(s.newFault("stop program %s", program.name).begin(program.start), nil)
+}
+
+func (s step) failSaves() (*Fault, time.Duration, error) {
+	program, ok := s.program()
+	if !ok || !program.saves.Load() {
+		return nil, 0, schedule.ErrNoTarget
+	}
+	return brief(program.failSaves(s.Number("times", 1, 3)))
 }

@@ -6,15 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/chaos/schedule"
 )
 
 // twoNodes chooses the ids of two nodes, which differ unless there is only one.
-func (s step) twoNodes() (first, second int32) {
-	count := len(s.nodes)
-	index := s.number("node", 0, count-1)
-	other := (index + s.number("other node", 1, max(count-1, 1))) % count
-	return int32(index + 1), int32(other + 1)
-}
+func (s step) twoNodes() (first, second int32) { return s.TwoNodes(len(s.nodes)) }
 
 // partition chooses a partition of a topic that is not internal.
 func (s step) partition() (topic string, index int32, ok bool) {
@@ -29,12 +25,13 @@ func (s step) partition() (topic string, index int32, ok bool) {
 			}
 		}
 	}
-	chosen, ok := choose(s.chooser, partitions, kafkaclient.Partition.String)
+	chosen, ok := schedule.Choose(s.Chooser, partitions, kafkaclient.Partition.String)
 	return chosen.Topic, chosen.Index, ok
 }
 
 func (s step) program() (*Program, bool) {
-	return choose(s.chooser, s.workload.unfinished(), func(p *Program) string { return "program " + p.name })
+	name := func(p *Program) string { return "program " + p.name }
+	return schedule.Choose(s.Chooser, s.workload.unfinished(), name)
 }
 
 // groups returns the ids of the groups at all coordinators that respond.

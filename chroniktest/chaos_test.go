@@ -92,11 +92,8 @@ func TestChaosExplainsATestThatProvesNothing(t *testing.T) {
 		{"sends none", "", "no record was sent"},
 		{"is idle", "CHRONIKTEST_SEEDS=9-1", "a range such as"},
 		{"is idle", "CHRONIKTEST_FAULTS=9", "numbers from 1 to 8"},
-		{"waits for a mutex", "", "(?s)virtual clock of TestScenario/seed=1 stands still.*sync.Mutex.Lock"},
+		{"waits for a mutex", "", "(?s)virtual clock of TestScenario/seed=1 stands still.*sync.Mutex.Lock.*RealTime"},
 	} {
-		if test.scenario == "waits for a mutex" && testing.Short() { // The watchdog waits for 20 s of real time.
-			continue
-		}
 		output, failed := runScenario(test.scenario, test.variable)
 		if !failed || !regexp.MustCompile(test.want).MatchString(output) {
 			t.Errorf("%s %s: got\n%s\nwant %s", test.scenario, test.variable, output, test.want)

@@ -47,13 +47,14 @@
 //
 // Virtual time also stands still while a goroutine waits for a sync.Mutex, and franz-go holds some while it
 // waits for the broker: a commit of offsets during a rebalance can hang the test. Run such tests with "go
-// test -tags synctests", which makes franz-go use channels as its mutexes.
+// test -tags synctests", which makes franz-go use channels as its mutexes. sarama, kafka-go, net/http and
+// database drivers need real time, for which Chaos has the option RealTime.
 //
 // # Leak checks
 //
 // The test fails when clients are still connected at its end, with a message that names them, or when the
-// broker leaks goroutines. If a test fails for any reason, the timeline of its faults and the log of the
-// broker are printed, at the level Config.LogLevel.
+// broker or a program leaks goroutines. A library's single global goroutine is no leak. If a test fails for
+// any reason, the timeline of its faults and the log of the broker are printed, at the level Config.LogLevel.
 //
 // # Settings
 //

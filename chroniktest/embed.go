@@ -37,7 +37,7 @@ func (b *Broker) Embed(main func(p *Process) error) {
 func (n *node) embedding(run *nodeRun) testcluster.Embedding {
 	main := n.main
 	return func(ctx context.Context, options broker.Options, started func(error)) {
-		b, process := n.of, n.of.newProcess(n.Hostname, n.Host())
+		b, process := n.of, n.of.newProcess(n.Hostname, n.Host(), nil)
 		process.Settings, process.Options = options.Config, []broker.Option{func(o *broker.Options) {
 			o.Log, o.FS, o.Network, o.Clock = options.Log, options.FS, options.Network, options.Clock
 			o.Faults, o.RequestFaults = options.Faults, options.RequestFaults

@@ -73,7 +73,7 @@ func (f *Fault) fire(where string) {
 		if where != "" {
 			where = " (" + where + ")"
 		}
-		f.of.timeline.add("%s%s", f.name, where)
+		f.of.timeline.Add("%s%s", f.name, where)
 		close(f.fired)
 	}
 }
@@ -135,7 +135,7 @@ func (f *Fault) AwaitRestart() {
 // that has not fired by then fails the test. Calling End again has no effect.
 func (f *Fault) End() {
 	if f.end() && f.Fired() > 0 {
-		f.of.timeline.add("end of: %s", f)
+		f.of.timeline.Add("end of: %s", f)
 	}
 }
 

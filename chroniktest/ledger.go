@@ -2,11 +2,12 @@ package chroniktest
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/chronik-go/chronik/chaos/ledger"
 	"github.com/chronik-go/chronik/internal/backoff"
 )
 
@@ -25,7 +26,7 @@ type Ledger struct {
 type Entry struct{ Key, Value string }
 
 // String formats the record for a message.
-func (e Entry) String() string { return fmt.Sprintf("%.60q=%.60q", e.Key, e.Value) }
+func (e Entry) String() string { return ledger.Entry(e).String() }
 
 // Add appends a record. A producer calls it for each record that it reports as written, in the order in which
 // it has sent the records of a key. Add panics for a Ledger of Broker.Stored.
@@ -41,11 +42,19 @@ func (l *Ledger) Add(key, value []byte) {
 // saveTime is long beside a request, so that a kill often falls into a Save.
 const saveTime = 50 * time.Millisecond
 
+// ErrSaveFailed is the error of a Ledger.Save that a fault has hit. The record is not in the Ledger.
+var ErrSaveFailed = errors.New("chroniktest: the database has refused the write")
+
 // Save stands for a write to a database. It takes 50 ms and then calls Add, unless ctx ends first: then it
 // returns the error of ctx. With Process.Context, a killed process therefore saves nothing.
+//
+// With a context that comes from a Process, it returns ErrSaveFailed under Program.FailSaves and SaveErrors.
 func (l *Ledger) Save(ctx context.Context, key, value []byte) error {
 	if backoff.Sleep(ctx, saveTime) != nil || ctx.Err() != nil {
 		return ctx.Err()
+	}
+	if program, _ := ctx.Value(programKey{}).(*Program); program != nil && program.failsSave() {
+		return ErrSaveFailed
 	}
 	l.Add(key, value)
 	return nil
@@ -69,4 +78,14 @@ func (l *Ledger) snapshot() ([]Entry, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.entries), nil
+}
+
+// comparable returns the records in the type that the rules take.
+func (l *Ledger) comparable() ([]ledger.Entry, error) {
+	entries, err := l.snapshot()
+	converted := make([]ledger.Entry, len(entries))
+	for i, entry := range entries {
+		converted[i] = ledger.Entry(entry)
+	}
+	return converted, err
 }

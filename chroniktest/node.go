@@ -133,7 +133,7 @@ func (n *node) onActorStarted(run *nodeRun, who kit.Address) {
 	}
 	n.of.faults.onActorStarted(n, who.ID())
 	if n.of.chaos != nil && who.Name() == "producer" {
-		n.of.chaos.traffic.noteActor(who.Name())
+		n.of.chaos.noteActor(who.Name())
 	}
 }
 
@@ -206,7 +206,7 @@ func (n *node) restartAfterExit(run *nodeRun, cause error) {
 	if n.current.Load() != run {
 		return
 	}
-	b.timeline.add("node %d has exited, and is started again: %v", n.Config.NodeID, cause)
+	b.timeline.Add("node %d has exited, and is started again: %v", n.Config.NodeID, cause)
 	if backoff.Sleep(b.alive, restartPause) != nil {
 		return
 	}

@@ -46,7 +46,7 @@ func (b *Broker) Restart(nodes ...int32) {
 		if err != nil {
 			return err
 		}
-		b.timeline.add("restart %s", nameNodes(picked))
+		b.timeline.Add("restart %s", nameNodes(picked))
 		if err := each(picked, (*node).kill); err != nil {
 			return err
 		}
@@ -159,7 +159,7 @@ func (b *Broker) FreeDisk(nodes ...int32) {
 // that become due fire at once. A negative duration sets the clock back. The clocks of clients do not
 // change; inside testing/synctest, time.Sleep advances both.
 func (b *Broker) Advance(by time.Duration) {
-	b.timeline.add("advance the clocks by %v", by)
+	b.timeline.Add("advance the clocks by %v", by)
 	b.clock.advance(by)
 }
 
@@ -171,7 +171,7 @@ func (b *Broker) each(action string, nodes []int32, f func(*node) error) {
 		if err != nil {
 			return err
 		}
-		b.timeline.add("%s %s", action, nameNodes(picked))
+		b.timeline.Add("%s %s", action, nameNodes(picked))
 		return each(picked, f)
 	})
 }

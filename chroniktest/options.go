@@ -18,8 +18,10 @@ type plan struct {
 	topics    []topic
 	configure []func(*config.Config)
 
-	seeds, faults int
-	without       []FaultKind
+	seeds         *int
+	faults        int
+	with, without []FaultKind
+	realTime      bool
 	chaosOption   string // names an option that was given and that only Chaos takes
 }
 
@@ -52,7 +54,7 @@ func Topics(partitions int32, names ...string) Option {
 func Nodes(count int) Option { return func(p *plan) { p.nodes = count } }
 
 // TCP makes each node listen on a free port of 127.0.0.1, for clients that are not written in Go or run in
-// another process. Broker.Addrs returns the addresses.
+// another process. Broker.Addrs returns the addresses. For Chaos it implies RealTime.
 func TCP() Option { return func(p *plan) { p.tcp = true } }
 
 // Folder keeps the data in the directory path instead of in memory. A later Start with the same directory

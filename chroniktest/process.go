@@ -37,6 +37,9 @@ type Process struct {
 	cancel  context.CancelFunc
 	network testcluster.TrackedNetwork
 
+	stopping  context.Context // comes from context
+	beginStop context.CancelFunc
+
 	mu      sync.Mutex
 	system  *actor.ActorSystem // is nil until it is used
 	actors  []*actor.PID
@@ -44,15 +47,24 @@ type Process struct {
 	clients []*kgo.Client
 }
 
-func (b *Broker) newProcess(name string, host *memnet.Host) *Process {
+// programKey is the key of the *Program in the context of a process, by which Ledger.Save finds its faults.
+type programKey struct{}
+
+// newProcess takes nil as the program of an embedded node.
+func (b *Broker) newProcess(name string, host *memnet.Host, program *Program) *Process {
 	p := &Process{of: b, name: name}
-	p.context, p.cancel = context.WithCancel(context.Background())
+	p.context, p.cancel = context.WithCancel(context.WithValue(context.Background(), programKey{}, program))
+	p.stopping, p.beginStop = context.WithCancel(p.context)
 	p.network.Network = b.clientNetwork(host)
 	return p
 }
 
 // Context ends when the process is killed or has exited.
 func (p *Process) Context() context.Context { return p.context }
+
+// Stopping ends when the process should stop in order, as the context of signal.NotifyContext does at
+// SIGTERM. Context and the connections last until main has returned. Stopping also ends with Context.
+func (p *Process) Stopping() context.Context { return p.stopping }
 
 // Dial is like Broker.Dial, for a client of this process.
 func (p *Process) Dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -142,7 +154,7 @@ func (b *Broker) instrument(system *actor.ActorSystem, onRoot func(kit.Address))
 		}
 		b.faults.onActorStarted(nil, who.ID())
 		if b.chaos != nil {
-			b.chaos.traffic.noteActor(who.Name())
+			b.chaos.noteActor(who.Name())
 		}
 		if who.Name() == "group" || who.Name() == "remote" {
 			onRoot(who)
@@ -185,15 +197,34 @@ func (p *Process) run(main func(*Process) error) (killed bool, err error) {
 	hasActors := len(p.actors) > 0
 	p.mu.Unlock()
 	if err == nil && hasActors {
-		<-p.context.Done()
+		<-p.stopping.Done()
 	}
-	killed = p.context.Err() != nil
+	if p.stopping.Err() != nil {
+		p.stopInOrder()
+	}
+	killed = p.context.Err() != nil || p.stopping.Err() != nil // A context ends before its children do.
 	if errors.Is(err, errAborted) {
 		killed, err = false, nil
 	}
 	p.kill()
 	p.release()
 	return killed, err
+}
+
+// stopInOrder stops the actors, the last one first, and closes the clients while their connections still
+// work. It does nothing for a process that is killed.
+func (p *Process) stopInOrder() {
+	p.mu.Lock()
+	system, actors := p.system, slices.Clone(p.actors)
+	p.mu.Unlock()
+	for _, pid := range slices.Backward(actors) {
+		if p.context.Err() == nil {
+			_ = system.Root.StopFuture(pid).Wait() // The kill that follows ends an actor that takes too long.
+		}
+	}
+	if p.context.Err() == nil {
+		p.closeClients()
+	}
 }
 
 // returnTime is how long main may take to return after a kill, before its clients are closed under it.

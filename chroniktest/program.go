@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/memnet"
@@ -23,8 +24,11 @@ type Program struct {
 
 	finished chan struct{} // is closed when main has returned nil and left no actors, or has panicked
 
-	mu      sync.Mutex
-	running *Process // is nil while the program is killed; during the pause after an exit it has ended
+	saves atomic.Bool // The program has called Ledger.Save.
+
+	mu         sync.Mutex
+	saveFaults []*Fault // are those of FailSaves that have not ended
+	running    *Process // is nil while the program is killed; during the pause after an exit it has ended
 }
 
 const programHostPrefix = "program-"
@@ -63,7 +67,7 @@ func (p *Program) start() {
 	if p.running != nil || isClosed(p.finished) || p.of.alive.Err() != nil {
 		return
 	}
-	process := p.of.newProcess(p.name, p.host)
+	process := p.of.newProcess(p.name, p.host, p)
 	p.running = process
 	p.of.spawn(func() {
 		defer context.AfterFunc(p.of.alive, process.kill)()
@@ -75,7 +79,7 @@ func (p *Program) start() {
 
 func (p *Program) onExit(process *Process, err error) {
 	if err != nil {
-		p.of.timeline.add("program %s has exited: %v", p.name, err)
+		p.of.timeline.Add("program %s has exited: %v", p.name, err)
 		_ = backoff.Sleep(p.of.alive, restartPause) // start does nothing after the end of the test.
 	}
 	p.mu.Lock()
@@ -99,7 +103,7 @@ func (p *Program) Kill() {
 		p.of.t.Errorf("chroniktest: cannot kill program %s, which has finished or is killed already", p.name)
 		return
 	}
-	p.of.timeline.add("kill program %s", p.name)
+	p.of.timeline.Add("kill program %s", p.name)
 }
 
 // kill reports whether the program was running.
@@ -114,6 +118,76 @@ func (p *Program) kill() bool {
 	return process != nil
 }
 
+// stopTime is how long a program may take for an orderly stop before it is killed.
+const stopTime = 10 * time.Second
+
+// Stop ends the process as SIGTERM does, and returns when it has ended: Process.Stopping ends and the actors
+// of Process.Spawn are stopped, while the connections stay open. So it can commit offsets and leave its
+// group. It is killed after ten seconds. Stop fails the test if the program does not run.
+func (p *Program) Stop() {
+	p.of.t.Helper()
+	if !p.stop() {
+		p.of.t.Errorf("chroniktest: cannot stop program %s, which has finished or is killed already", p.name)
+		return
+	}
+	p.of.timeline.Add("stop program %s", p.name)
+}
+
+// stop reports whether the program was running.
+func (p *Program) stop() bool {
+	p.mu.Lock()
+	process := p.running
+	p.running = nil
+	p.mu.Unlock()
+	if process == nil {
+		return false
+	}
+	process.beginStop()
+	select {
+	case <-process.context.Done():
+	case <-time.After(stopTime):
+		p.of.timeline.Add("program %s has not stopped within %v, and is killed", p.name, stopTime)
+		process.kill()
+	}
+	return true
+}
+
+// FailSaves makes the next count calls of Ledger.Save in this program return ErrSaveFailed.
+func (p *Program) FailSaves(count int) *Fault {
+	p.of.t.Helper()
+	return p.of.require(p.failSaves(count))
+}
+
+func (p *Program) failSaves(count int) (*Fault, error) {
+	fault := p.of.newFault("fail %d of the saves of program %s", count, p.name)
+	if fault.want = count; count < 1 {
+		return fault, errors.New("the count must be at least 1")
+	}
+	fault.arm(func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.saveFaults = slices.DeleteFunc(p.saveFaults, func(other *Fault) bool { return other == fault })
+	})
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.saveFaults = append(p.saveFaults, fault)
+	return fault, nil
+}
+
+// failsSave counts a call of Ledger.Save, and reports whether a fault hits it.
+func (p *Program) failsSave() bool {
+	p.saves.Store(true)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, fault := range p.saveFaults {
+		if fault.Fired() < fault.want {
+			fault.fire("")
+			return true
+		}
+	}
+	return false
+}
+
 // Restart kills the program if it runs, and starts it again. It fails the test if the program has finished.
 func (p *Program) Restart() {
 	p.of.t.Helper()
@@ -121,7 +195,7 @@ func (p *Program) Restart() {
 		p.of.t.Errorf("chroniktest: cannot restart program %s, which has finished", p.name)
 		return
 	}
-	p.of.timeline.add("restart program %s", p.name)
+	p.of.timeline.Add("restart program %s", p.name)
 	p.start()
 }
 

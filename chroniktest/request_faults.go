@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
+	"github.com/chronik-go/chronik/chaos/schedule"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -149,7 +150,7 @@ func (r Requests) arm(action requestfault.Action, code protocol.Code, delay time
 	b := r.of
 	r.armed.Store(true)
 	r.rule.Action, r.rule.Code, r.rule.Delay = action, code, delay
-	fault := b.newFault("%s", r.describe())
+	fault := b.newFault("%s", schedule.DescribeRequestFault(r.rule, r.filter))
 	if fault.want, fault.delay = r.rule.Times, delay; r.err != nil {
 		return fault, r.err
 	}
@@ -166,30 +167,6 @@ func (r Requests) arm(action requestfault.Action, code protocol.Code, delay time
 		fault.arm(func() { b.requests.Remove(id) })
 	}
 	return fault, err
-}
-
-func (r Requests) describe() string {
-	requests := fmt.Sprintf("%d %s requests", r.rule.Times, r.rule.Key.Name())
-	switch r.rule.Times {
-	case -1:
-		requests = fmt.Sprintf("all %s requests", r.rule.Key.Name())
-	case 1:
-		requests = fmt.Sprintf("1 %s request", r.rule.Key.Name())
-	}
-	requests += r.filter
-	switch r.rule.Action {
-	case requestfault.Fail:
-		return fmt.Sprintf("fail %s with %v", requests, r.rule.Code)
-	case requestfault.FailAfter:
-		return fmt.Sprintf("execute %s and respond with %v", requests, r.rule.Code)
-	case requestfault.Delay:
-		return fmt.Sprintf("delay %s by %v", requests, r.rule.Delay)
-	case requestfault.DelayResponse:
-		return fmt.Sprintf("delay the response to %s by %v", requests, r.rule.Delay)
-	case requestfault.DropRequest:
-		return "drop " + requests
-	}
-	return "drop the response to " + requests
 }
 
 func (b *Broker) onRequestFault(fired requestfault.Fired) {

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/chaos/schedule"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/internal/backoff"
 )
@@ -34,7 +35,7 @@ type Broker struct {
 	stop       context.CancelFunc
 	background sync.WaitGroup // has the goroutines that end with alive
 
-	timeline    timeline
+	timeline    schedule.Timeline
 	faults      faultTable
 	requests    requestfault.Set // is shared by all nodes
 	application kit.Faults       // is for the actors of Group, Workers and Remote
@@ -68,11 +69,11 @@ func start(t testing.TB, p plan, chaos *chaosRun) *Broker {
 	b := &Broker{
 		t: t, plan: p, chaos: chaos, clientConns: newClientConns(), label: newLabel(), turn: make(chan struct{}, 1),
 	}
-	b.clock, b.timeline.begun = newClock(b.label), time.Now()
+	b.clock, b.timeline.Begun = newClock(b.label), time.Now()
 	b.alive, b.stop = context.WithCancel(context.Background())
 	b.requests.OnFired, b.application.OnStruck = b.onRequestFault, b.onActorFault(nil)
 	if chaos != nil {
-		b.requests.OnRequest = chaos.traffic.note
+		b.requests.OnRequest = chaos.Traffic.Note
 	}
 	b.cluster = testcluster.New(b.plan.nodes, b.addNode)
 	b.cluster.Log.Limit = logLimit

@@ -2,9 +2,8 @@ package lab
 
 import (
 	"context"
-	"fmt"
 	"net"
-	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"testing"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/chaos/localcluster"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/wire"
 )
@@ -43,6 +43,7 @@ type Cluster struct {
 
 	t        testing.TB
 	options  Options
+	local    *localcluster.Cluster
 	warnings []*regexp.Regexp // on messages
 	lines    []*regexp.Regexp
 	ended    bool
@@ -63,25 +64,36 @@ func New(t testing.TB, options Options) *Cluster {
 	for _, line := range options.Lines {
 		c.lines = append(c.lines, regexp.MustCompile(line))
 	}
-	dir := t.TempDir()
-	for id := int32(1); int(id) <= options.Nodes+options.Spare; id++ {
-		n := &Node{ID: id, cluster: c, Data: filepath.Join(dir, fmt.Sprintf("data%d", id))}
-		if options.Folders != nil {
-			n.Data = filepath.Join(options.Folders[id-1], "data")
-		}
-		if err := n.takeAddresses(); err != nil {
-			t.Fatal(err)
-		}
-		c.Nodes = append(c.Nodes, n)
+	local, err := localcluster.New(localcluster.Options{
+		Binary: options.Binary, Dir: t.TempDir(), Nodes: options.Nodes, Spare: options.Spare, Env: options.Env,
+		Prepare: c.add,
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, n := range c.Nodes {
-		n.config = filepath.Join(dir, fmt.Sprintf("node%d.toml", n.ID))
-		if err := os.WriteFile(n.config, []byte(n.toml()), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	c.local = local
+	t.Cleanup(local.Ports.Release)
 	t.Cleanup(c.End)
 	return c
+}
+
+// The ports of a node that has a network of its own. On loopback the nodes get free ones.
+const kafkaPort, raftPort, httpPort = "9092", "9192", "10001"
+
+func (c *Cluster) add(member *localcluster.Node) error {
+	n := &Node{Node: member, cluster: c}
+	n.OnLog = n.keep
+	if c.options.Folders != nil {
+		n.Data = filepath.Join(c.options.Folders[n.ID-1], "data")
+	}
+	if network := c.options.Network; network != nil {
+		host := network.Address(n.ID)
+		n.Kafka, n.Raft = net.JoinHostPort(host, kafkaPort), net.JoinHostPort(host, raftPort)
+		n.HTTP = net.JoinHostPort(host, httpPort)
+		n.StartCommand = func(command *exec.Cmd) error { return network.Start(n.ID, command) }
+	}
+	c.Nodes = append(c.Nodes, n)
+	return nil
 }
 
 // Node returns the node of an id.
@@ -114,13 +126,7 @@ func (c *Cluster) StartAll() {
 
 // Seeds returns the Kafka addresses of the initial members. Each client should bootstrap from only one of
 // them.
-func (c *Cluster) Seeds() []string {
-	var seeds []string
-	for _, n := range c.Members() {
-		seeds = append(seeds, n.Kafka)
-	}
-	return seeds
-}
+func (c *Cluster) Seeds() []string { return c.local.Seeds() }
 
 // Dial connects to a node, through Options.Network if that is set.
 func (c *Cluster) Dial(ctx context.Context, network, address string) (net.Conn, error) {

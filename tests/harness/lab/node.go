@@ -1,7 +1,6 @@
 package lab
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,20 +14,15 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/chronik-go/chronik/tests/harness/node"
+	"github.com/chronik-go/chronik/chaos/localcluster"
 )
 
 // Node is one server: its addresses, its data directory and its latest process.
 type Node struct {
-	ID                int32
-	Kafka, Raft, HTTP string // addresses
-	Data              string
-	Binary            string   // what the node runs; empty: what all do
-	Env               []string // "CHRONIK_...=..." for its next process, after those for all nodes
+	*localcluster.Node
 
 	cluster *Cluster
-	config  string
-	process *node.Process // the last one that was started
+	process *localcluster.Server // the last one that was started
 	frozen  bool
 
 	mu      sync.Mutex
@@ -38,23 +32,14 @@ type Node struct {
 // Launch starts the node without waiting until it is ready, and returns the start time.
 func (n *Node) Launch() time.Time {
 	n.cluster.t.Helper()
-	options := node.Options{
-		Binary: n.binary(), Config: n.config, Address: n.Kafka, HTTP: n.HTTP,
-		Env: slices.Concat(n.cluster.options.Env, n.Env), OnLog: n.keep,
-	}
-	if network := n.cluster.options.Network; network != nil {
-		options.Start = func(command *exec.Cmd) error { return network.Start(n.ID, command) }
-	}
 	begun := time.Now()
-	process, err := node.Launch(options)
+	process, err := n.Node.Launch()
 	if err != nil {
 		n.cluster.t.Fatalf("node %d: %v", n.ID, err)
 	}
 	n.process, n.frozen = process, false
 	return begun
 }
-
-func (n *Node) binary() string { return cmp.Or(n.Binary, n.cluster.options.Binary) }
 
 // AwaitReady returns when the node serves.
 func (n *Node) AwaitReady() {
@@ -74,17 +59,7 @@ func (n *Node) Start() {
 }
 
 // Running reports whether the process lives and is not frozen.
-func (n *Node) Running() bool {
-	if n.process == nil || n.frozen {
-		return false
-	}
-	select {
-	case <-n.process.Exited():
-		return false
-	default:
-		return true
-	}
-}
+func (n *Node) Running() bool { return n.process != nil && !n.frozen && !n.process.HasExited() }
 
 // Kill ends the process with SIGKILL.
 func (n *Node) Kill() { n.process.Kill() }
@@ -93,7 +68,7 @@ func (n *Node) Kill() { n.process.Kill() }
 func (n *Node) Stop() {
 	n.cluster.t.Helper()
 	if err := n.process.Stop(Patience); err != nil {
-		n.cluster.t.Fatalf("stop node %d: %v", n.ID, err)
+		n.cluster.t.Fatalf("stop node %d: %v\n%s", n.ID, err, n.process.Tail())
 	}
 }
 
@@ -139,7 +114,7 @@ func (n *Node) Thaw() {
 	n.frozen = false
 }
 
-func (n *Node) signal(signal os.Signal) {
+func (n *Node) signal(signal syscall.Signal) {
 	n.cluster.t.Helper()
 	if err := n.process.Signal(signal); err != nil {
 		n.cluster.t.Fatalf("node %d: send %s: %v", n.ID, signal, err)
@@ -171,7 +146,7 @@ func (n *Node) Segments(partition string) ([]string, error) {
 func (n *Node) Command(arguments ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(n.cluster.t.Context(), Patience)
 	defer cancel()
-	command := exec.CommandContext(ctx, n.binary(), append(arguments, "--config", n.config)...)
+	command := exec.CommandContext(ctx, n.Program(), append(arguments, "--config", n.Config)...)
 	output, err := command.CombinedOutput()
 	return string(output), err
 }

@@ -1,16 +1,19 @@
-package node
+package localcluster
 
 import (
 	"net"
+	"net/netip"
 	"testing"
 )
 
 func TestAReservedAddressIsFreeForItsServerOnly(t *testing.T) {
-	address, err := FreeAddress()
-	if err != nil {
+	var ports, others Ports
+	defer ports.Release()
+	var address string
+	if err := ports.Take(&address); err != nil {
 		t.Fatal(err)
 	}
-	if err := reserve(address); err == nil {
+	if _, err := others.Reserve(int(netip.MustParseAddrPort(address).Port())); err == nil {
 		t.Errorf("%s was reserved a second time while no server listened on it", address)
 	}
 	listener, err := net.Listen("tcp", address)

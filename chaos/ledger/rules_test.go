@@ -1,4 +1,4 @@
-package chroniktest
+package ledger
 
 import (
 	"errors"
@@ -30,26 +30,9 @@ func TestRules(t *testing.T) {
 		{"a1 a2 a3", "a3 a1 a2", `2 of 3 records are out of order: "a"="1" after "a"="3", "a"="2" after "a"="3"`},
 	} {
 		sent, got := entries(test.sent), entries(test.got)
-		err := errors.Join(findLost(sent, got), findDoubled(sent, got), findReordered(sent, got))
+		err := errors.Join(NoneLost(sent, got), NoneDoubled(sent, got), OrderByKey(sent, got))
 		if fmt.Sprint(err) != test.want {
 			t.Errorf("sent %s, got %s: %v, want %s", test.sent, test.got, err, test.want)
-		}
-	}
-}
-
-func TestChoicesOfASeedDoNotDependOnTheOtherCandidates(t *testing.T) {
-	wins := map[string]int{}
-	weigh := func(name string) (string, int) { return name, len(name) }
-	for seed := range 3000 {
-		c := chooser{seed, 1}
-		all, some := rank(c, []string{"a", "bb", "ccc"}, weigh), rank(c, []string{"bb", "a"}, weigh)
-		if wins[all[0]]++; all[0] != "ccc" && all[0] != some[0] {
-			t.Fatalf("seed %d: got %v and %v", seed, all, some)
-		}
-	}
-	for name, got := range wins {
-		if want := 500 * len(name); got < want*9/10 || got > want*11/10 {
-			t.Errorf("%s came first %d times, want about %d", name, got, want)
 		}
 	}
 }
