@@ -9,13 +9,13 @@ import (
 
 // helpSections sorts all top-level commands by subject, so that the first help fits 24 lines of 80 columns.
 var helpSections = []struct{ title, commands string }{
-	{"Run a node", "start config"},
+	{"Run a node", "start dev config"},
 	{"Topics and records", "topic read write schema"},
 	{"Applications", "group transaction client"},
 	{"Access", "user acl role quota"},
 	{"Cluster", "cluster disk storage recover kubernetes"},
 	{"Copies of data", "backup restore mirror import"},
-	{"Test and debug", "ping bench debug tree fault"},
+	{"Test and debug", "chaos ping bench debug tree fault"},
 	{"This program", "profile completion version help"},
 }
 

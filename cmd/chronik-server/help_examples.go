@@ -11,6 +11,12 @@ var examples = map[string][]string{
 		"start --bind 127.0.0.1 --registry",
 		"start --config /etc/chronik/chronik.toml",
 	},
+	"dev": {"dev", "dev --nodes 1 --port 9092 --registry"},
+	"chaos": {
+		"chaos --feed orders --expect invoices -- python billing.py",
+		"chaos --feed orders --result ./ids --exactly-once -- ./bill",
+		"chaos --sent ./confirmed --expect orders -- java -jar shop.jar",
+	},
 	"config": {
 		"config check chronik.toml --production",
 		"config set log.retention_time 30d",

@@ -24,9 +24,11 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/access"
 	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/cmd/commands/bundle"
+	"github.com/chronik-go/chronik/cmd/commands/chaos"
 	"github.com/chronik-go/chronik/cmd/commands/clients"
 	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/completion"
+	"github.com/chronik-go/chronik/cmd/commands/dev"
 	"github.com/chronik-go/chronik/cmd/commands/disk"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
@@ -62,6 +64,8 @@ type commandLine struct {
 	FullHelp     fullHelpFlag     `name:"help-all" hidden:"" help:"Print the help with every subcommand."`
 
 	Start startCommand   `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
+	Dev   dev.Command    `cmd:"" help:"Run a throw-away cluster on this machine, which leaves nothing behind."`
+	Chaos chaos.Command  `cmd:"" help:"Run your program against a throw-away cluster under faults, and check that it loses nothing."`
 	Topic topics.Command `cmd:"" help:"List, show, create, change and delete topics."`
 	Group groups.Command `cmd:"" help:"List, show, move and delete consumer groups."`
 
@@ -123,6 +127,8 @@ type startCommand struct {
 	User      *string  `name:"user" placeholder:"NAME" help:"Administrator who lets this node join, if it has no other proof; the password is in $CHRONIK_PASSWORD."`
 	CA        *string  `name:"ca" placeholder:"FILE" help:"CAs of the HTTPS listener of the node that --join names."`
 	KafkaEnv  bool     `name:"kafka-env" help:"Apply the KAFKA_ variables of the Apache, Confluent and Bitnami images ($CHRONIK_KAFKA_ENV)."`
+
+	DialThrough map[string]string `name:"dial-through" hidden:"" help:"PEER=RELAY: reach a peer through a relay of the command chaos."`
 }
 
 type versionCommand struct{}
@@ -136,15 +142,16 @@ type process struct {
 	stderr  io.Writer
 	signals <-chan os.Signal
 	start   starter
-	recent  *recentLog // what is logged goes there too; nil: it does not
+	relays  map[string]string // of --dial-through; start fills it
+	recent  *recentLog        // what is logged goes there too; nil: it does not
 }
 
 func main() {
 	zerolog.TimeFieldFormat = eventlog.TimeFormat
-	recent := new(recentLog)
+	recent, relays := new(recentLog), map[string]string{}
 	os.Exit(run(process{
 		args: os.Args[1:], environ: os.Environ(), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr,
-		signals: stopSignals(), start: startBroker(recent), recent: recent,
+		signals: stopSignals(), start: startBroker(recent, relays), recent: recent, relays: relays,
 	}))
 }
 
@@ -186,6 +193,9 @@ func run(p process) int {
 	}
 	if command, ok := parsed.Selected().Target.Addr().Interface().(podCommand); ok {
 		return runPodCommand(p, &line, command)
+	}
+	if command, ok := parsed.Selected().Target.Addr().Interface().(throwawayCommand); ok {
+		return runThrowaway(p, &line, command)
 	}
 	return start(p, &line)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"runtime"
@@ -36,10 +37,15 @@ type node interface {
 type starter func(ctx context.Context, settings config.Config, log zerolog.Logger) (node, error)
 
 // startBroker starts real nodes, which show the recent log to administrators.
-func startBroker(recent *recentLog) starter {
+func startBroker(recent *recentLog, relays map[string]string) starter {
 	return func(ctx context.Context, settings config.Config, log zerolog.Logger) (node, error) {
+		var network broker.Network
+		if len(relays) > 0 {
+			network = &relayedNetwork{relays: relays}
+		}
 		running, err := broker.Start(ctx, broker.Options{
-			Config: settings, Log: log, SetLogLevel: zerolog.SetGlobalLevel, Recent: recent.Lines,
+			Network: network,
+			Config:  settings, Log: log, SetLogLevel: zerolog.SetGlobalLevel, Recent: recent.Lines,
 			Pages: pages.New, Machine: describeMachine(os.ReadFile, runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1)),
 		})
 		if err != nil {
@@ -72,6 +78,7 @@ func start(p process, line *commandLine) int {
 		printSettingsError(p.stderr, err)
 		return exitUsage
 	}
+	maps.Copy(p.relays, line.Start.DialThrough)
 	nodeLog := newLogger(p.stderr, p.recent, settings.LogLevel)
 	log := nodeLog.Output(timeoutWriter{logWriter(p.stderr, p.recent)})
 	bound := boundMemory(&settings, p.environ)
