@@ -6,7 +6,7 @@ MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
         bench-cluster bench-everyday bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds space-seeds mistakes manual verify-status restarts \
-        race-packages race-mixed race-chaos seeded chaos model
+        race-packages race-mixed race-chaos seeded chaos model chaos-programs haul short-haul
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -18,13 +18,15 @@ PACKAGES ?= ./...
 SINCE    ?= HEAD
 FUZZTIME ?= 20s
 SOAKTIME ?= 30m
+HAULTIME ?= 1h
 SIMTIME  ?= 1m
 SIMHOURS ?= 1000
 
 # The folder of a package decides which target tests it. `make test` has all packages outside these folders.
 PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
 SEEDED    := ./tests/seeded/%
-INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/mirrors ./tests/interop/manual ./tests/interop/restarts
+INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/mirrors ./tests/interop/manual ./tests/interop/restarts \
+             ./tests/interop/chaos ./tests/interop/haul
 # `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
 # megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
@@ -147,6 +149,14 @@ mirrors: ## follow a real Apache Kafka and take over from it, while three client
 
 restarts: ## restart the nodes of a cluster 30 times, while five kinds of clients start and run
 	@bash tests/interop/restarts/run.sh
+
+chaos-programs: ## run correct programs and eight mistakes in Python, Java and Go under the command chaos
+	@bash tests/interop/chaos/run.sh
+
+haul: ## run a cluster with all features on for HAULTIME (1h), through joins, drains and wiped disks, and look for leaks
+	@$(RUNNER) stage haul bash tests/interop/haul/run.sh -for $(HAULTIME)
+short-haul:
+	@$(MAKE) haul HAULTIME=10m
 
 avro: ## compare 10,000 compatibility verdicts with Apache Avro's; needs Java and Maven
 	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro $(LOW_PRIORITY) -- ./tests/interop/avro

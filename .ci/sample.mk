@@ -1,6 +1,6 @@
 # The fixed sample of the long suites, which .ci/run runs after `make test`. `make verify` runs these suites whole.
 # Each test that is named here must exist and pass. The file budgets has the CPU time of each stage.
-.PHONY: ci-build ci-compat ci-frozen ci-processes ci-clients ci-console ci-seeds ci-chaos ci-race
+.PHONY: ci-build ci-compat ci-frozen ci-processes ci-clients ci-programs ci-console ci-seeds ci-chaos ci-race
 
 ci-build:
 	@GOGC=400 $(RUNNER) stage build go run -exec true ./cmd/chronik-server
@@ -24,6 +24,7 @@ ci-processes:
 	  ./tests/process/crash TestNothingAcknowledgedIsLost TestKillsDuringCompactionLoseNoKey \
 	  ./tests/process/txn TestAChainTakesEveryRecordOnce \
 	  ./tests/process/shares TestConsumersShareRecordsUnderKills \
+	  ./tests/process/chaos TestDevServesAndLeavesNothing TestAFailureIsShrunkReportedAndRepeated \
 	  ./tests/process/costs TestNoCostRises \
 	  ./tests/process/disk TestFullDisk \
 	  ./tests/process/certs TestLinksTakeRenewedCertificates \
@@ -34,6 +35,10 @@ ci-processes:
 # The Java client and librdkafka, which most applications use. Each also reads what the others have written.
 ci-clients:
 	@ONLY=java,confluent,kcat,transactions RECORDS=10000 $(RUNNER) stage clients bash tests/interop/run.sh
+
+# The linters of the programs for the command chaos and for `make haul`, and one seed of the manual's Python program.
+ci-programs:
+	@bash tests/interop/chaos/run.sh -run TestCorrectProgramsPass/the_guide -seeds 1
 
 # The linters of the browser scripts, and every page in Chromium, also while a node dies.
 ci-console:

@@ -31,6 +31,16 @@ fill_venv() {
 }
 install_python() { link venv fill_venv "$here/python/requirements.txt" <(python3 -VV; command -v python3); }
 
+fill_linters() {
+  python3 -m venv "$1" &&
+    "$1/bin/pip" install -q --disable-pip-version-check -c "$here/schemas/requirements.txt" confluent-kafka mypy ruff
+}
+install_linters() { link linters fill_linters "$here/schemas/requirements.txt" <(python3 -VV; command -v python3); }
+lint_python() { # lint_python FILE... needs install_linters
+  "$work/linters/bin/ruff" check --quiet --no-cache --line-length 120 "$@" &&
+    "$work/linters/bin/mypy" --strict --no-error-summary --cache-dir "$work/linters/mypy-cache" "$@"
+}
+
 # The suites know kafka-python as it was before version 3. On a busy machine some members of 3.0.12 stop for good in a
 # rebalance, waiting for a task of the client's own event loop, while the broker has answered all of their requests.
 # Members of version 2 do not.

@@ -36,6 +36,9 @@ var targets = []target{
 	{name: "plain", byPackage: true, paths: "."},
 	{name: "processes", byPackage: true, paths: "."},
 	{name: "restarts", paths: "tests/interop/restarts tests/interop/schemas" + clients},
+	{name: "chaos-programs", paths: "tests/interop/chaos tests/interop/haul/testdata tests/interop/schemas" +
+		" examples/chaos" + clients},
+	{name: "short-haul", paths: "tests/interop/haul tests/interop/schemas" + clients},
 	{name: "interop", paths: "tests/interop/*.* tests/interop/kafkajs tests/interop/schemas tests/process/txn" +
 		" storage/partitionlog" + clients},
 	{name: "console", paths: "tests/interop/console tests/install.sh"},

@@ -21,13 +21,8 @@ fill_java_host() {
 }
 link restarts-java fill_java_host "$here/java/pom.xml" "$data"/{pom.xml,Host.java} <(java -version 2>&1)
 
-fill_linters() {
-  python3 -m venv "$1" &&
-    "$1/bin/pip" install -q --disable-pip-version-check -c "$here/schemas/requirements.txt" confluent-kafka mypy ruff
-}
-link linters fill_linters "$here/schemas/requirements.txt" <(python3 -VV; command -v python3)
-"$work/linters/bin/ruff" check --quiet --no-cache --line-length 120 "$data/host.py"
-"$work/linters/bin/mypy" --strict --no-error-summary --cache-dir "$work/linters/mypy-cache" "$data/host.py"
+install_linters
+lint_python "$data/host.py"
 
 CHRONIK_PYTHON=$work/venv/bin/python CHRONIK_CLASSPATH="$work/restarts-java:$work/restarts-java/*" \
   go run ./tests/harness/runner test restarts -timeout 1h "$@" -- ./tests/interop/restarts
