@@ -33,13 +33,15 @@ const (
 
 var racks = []string{"a", "b", "c"}
 
-// settings turn the features on. They shorten the intervals, so that an hour has many of each.
+// settings turn the features on. They shorten the intervals, so that an hour has many of each, and shrink the
+// caches, so that they are full within ten minutes. GOGC removes the ballast, which would hide a leak.
 var settings = []string{
 	"CHRONIK_BIND=off", "CHRONIK_LISTENERS_CLIENTS_SASL=SCRAM-SHA-512", "CHRONIK_PEER_TLS_JOIN_HOSTS=127.0.0.1",
 	"CHRONIK_ACCESS_ACLS=true", "CHRONIK_ACCESS_SUPER_USERS=User:" + administrator, "CHRONIK_AUDIT_TOPIC=true",
 	"CHRONIK_ACCESS_FIRST_USER=" + administrator + ":" + password,
 	"CHRONIK_ADMIN_API_KEY=" + lab.APIKey, "CHRONIK_ADMIN_REQUIRE_LOGIN=true", "CHRONIK_ADMIN_PPROF=true",
-	fmt.Sprint("CHRONIK_STORAGE_SHARDS=", shards), "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB",
+	fmt.Sprint("CHRONIK_STORAGE_SHARDS=", shards), "CHRONIK_STORAGE_WAL_FILE_BYTES=1MiB", "GOGC=100",
+	"CHRONIK_STORAGE_CHECKPOINT_BYTES=2MiB", "CHRONIK_LIMITS_RAFT_TAIL_MEMORY=8MiB", "CHRONIK_STORAGE_SORT_AFTER=1m",
 	"CHRONIK_STORAGE_SCRUB_INTERVAL=1m", "CHRONIK_REMOTE_BACKUP_INTERVAL=1m", "CHRONIK_REMOTE_BACKUP_TOPICS=all",
 	"CHRONIK_LOG_RETENTION_CHECK_INTERVAL=10s", "CHRONIK_RECONCILER_REPAIR_AFTER=30s",
 	"CHRONIK_GROUPS_OFFSETS_PARTITIONS=4", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=4",
