@@ -72,6 +72,9 @@ type spaceRun struct {
 	filling *sizedDisk
 	levels  map[*sizedDisk]int64 // the bytes in use at the last change
 	changed time.Time            // when the use of a disk last changed, or crossed the limit
+
+	measures *process  // is that of the controller
+	elected  time.Time // is when it began to measure the traffic
 }
 
 // bound is what moves may bring to a disk during an event.
@@ -112,10 +115,13 @@ func runSpace(w *world, load writers) {
 }
 
 // expectSteadiness runs until nothing has moved for two minutes. A move needs a cause: the sorting of the WAL
-// may still free or take space, and the few new records may take a disk past the limit.
+// may still free or take space, and the few new records may take a disk past the limit. A new controller
+// evens out the leaders after five minutes.
 func (r *spaceRun) expectSteadiness() {
 	for last := r.lastMove; r.await(2*time.Minute, func() bool { return !r.lastMove.Equal(last) }); last = r.lastMove {
-		r.expect(r.scheduler.now.Sub(r.changed) < stillTime, "got a move under a steady load, want none")
+		sinceMeasured := r.scheduler.now.Sub(r.elected) - 5*time.Minute
+		r.expect(r.scheduler.now.Sub(r.changed) < stillTime || sinceMeasured >= 0 && sinceMeasured < stillTime,
+			"got a move under a steady load, want none")
 		r.exposure["moves after a WAL was sorted"]++
 		r.settle()
 	}
@@ -177,6 +183,9 @@ func (b *bound) isExceededByMoves(s *sizedDisk) bool {
 
 // watch checks the disks five times a second.
 func (r *spaceRun) watch() {
+	if r.controller != nil && r.controller.process != r.measures {
+		r.measures, r.elected = r.controller.process, r.scheduler.now
+	}
 	for _, s := range r.disks() {
 		level, limit := r.levels[s], s.size*diskLimit/100
 		if used := s.used(); max(used-level, level-used) > walChurn/16 || (used > limit) != (level > limit) {
