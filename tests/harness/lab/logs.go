@@ -31,6 +31,9 @@ const (
 	ActorHangs    = `^actor hangs$`
 )
 
+// tornWrite is what a node logs after a kill in the middle of a write.
+const tornWrite = "dropped the incomplete last write of the write-ahead log"
+
 // slowMachineWarnings are what healthy nodes log when they wait too long for the CPU or the disk: links
 // time out, leaders change, and steps with a time limit are repeated or left to the next start.
 var slowMachineWarnings = []string{
@@ -111,7 +114,7 @@ func (c *Cluster) CheckLogs() {
 	for _, n := range c.Nodes {
 		first, counts := make(map[string]string), make(map[string]int)
 		for _, entry := range n.Entries() {
-			if c.isExpected(entry) {
+			if c.isExpected(entry) || entry.Message == tornWrite && n.wasKilled.Load() {
 				continue
 			}
 			if counts[entry.Message]++; counts[entry.Message] == 1 {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -24,6 +25,8 @@ type Node struct {
 	cluster *Cluster
 	process *localcluster.Server // the last one that was started
 	frozen  bool
+
+	wasKilled atomic.Bool
 
 	mu      sync.Mutex
 	entries []Entry // of all its processes
@@ -62,7 +65,10 @@ func (n *Node) Start() {
 func (n *Node) Running() bool { return n.process != nil && !n.frozen && !n.process.HasExited() }
 
 // Kill ends the process with SIGKILL.
-func (n *Node) Kill() { n.process.Kill() }
+func (n *Node) Kill() {
+	n.wasKilled.Store(true)
+	n.process.Kill()
+}
 
 // Stop sends SIGTERM, and fails the test unless the node shuts down cleanly.
 func (n *Node) Stop() {
