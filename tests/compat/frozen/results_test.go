@@ -75,12 +75,12 @@ func (v verdicts) failures() []string {
 // problems compares the failures with the tests and subtests whose results have been corrected.
 func (v verdicts) problems(corrected []string) (found []string) {
 	for _, name := range v.failures() {
-		if !slices.ContainsFunc(corrected, func(test string) bool { return isWithin(name, test) }) {
+		if !slices.ContainsFunc(corrected, func(test string) bool { return isWithin(name, strings.TrimSuffix(test, "?")) }) {
 			found = append(found, fmt.Sprintf("%s fails: repair the product or, if the release was wrong, say why in %s", name, correctedFile))
 		}
 	}
 	for _, test := range corrected {
-		if v[test] != "FAIL" {
+		if v[test] != "FAIL" && !strings.HasSuffix(test, "?") {
 			found = append(found, fmt.Sprintf("%s does not fail: remove it from %s", test, correctedFile))
 		}
 	}
