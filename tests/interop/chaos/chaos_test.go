@@ -72,9 +72,9 @@ func flags(words string, more ...string) []string { return append(strings.Fields
 func TestCorrectProgramsPass(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ flags, program []string }{
-		"sarama":   {flags("--feed orders --expect invoices --instances 2"), []string{golang, "sarama"}},
-		"kafka-go": {flags("--feed orders --expect invoices --instances 2"), []string{golang, "kafka-go"}},
-		"Java":     {flags("--feed orders --expect invoices --exactly-once --ordered --instances 2"), append(java, "transactions")},
+		"sarama":    {flags("--feed orders --expect invoices --instances 2"), []string{golang, "sarama"}},
+		"kafka-go":  {flags("--feed orders --expect invoices --instances 2"), []string{golang, "kafka-go"}},
+		"Java":      {flags("--feed orders --expect invoices --exactly-once --ordered --instances 2"), append(java, "transactions")},
 		"the guide": {flags("--feed orders --expect invoices"), []string{python, "../../../examples/chaos/billing_corrected.py"}},
 		"Python": {
 			flags("--feed orders --exactly-once --ordered", "--result", invoices+"print", "--fault", invoices+"lock"),
