@@ -25,10 +25,13 @@ const (
 // of the memory, the old one is dropped.
 type blockCache struct {
 	mu         sync.Mutex
-	young, old map[blockKey]*block
+	young, old generation
 	bytes      int // of young
 	limit      int // 0: blockCacheBytes
 }
+
+// generation has blocks by the sequence number of their file, and by their position in its index.
+type generation map[uint32]map[uint32]*block
 
 // LimitCache bounds the memory for the entries of indexed runs. It comes before any other use of the Store.
 func (s *Store) LimitCache(bytes int64) { s.blocks.limit = int(bytes) }
@@ -39,7 +42,7 @@ func (r *run) key() blockKey { return blockKey{r.file.sequence, r.position} }
 
 func (c *blockCache) get(key blockKey) *block {
 	c.mu.Lock()
-	young, old := c.young[key], c.old[key]
+	young, old := c.young[key.file][key.position], c.old[key.file][key.position]
 	c.mu.Unlock()
 	if young != nil || old == nil {
 		return young
@@ -52,10 +55,21 @@ func (c *blockCache) put(key blockKey, b *block) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.young == nil || c.bytes >= cmp.Or(c.limit, blockCacheBytes)/2 {
-		c.young, c.old, c.bytes = map[blockKey]*block{}, c.young, 0
+		c.young, c.old, c.bytes = generation{}, c.young, 0
 	}
-	c.young[key] = b
+	if c.young[key.file] == nil {
+		c.young[key.file] = map[uint32]*block{}
+	}
+	c.young[key.file][key.position] = b
 	c.bytes += blockOverhead + cap(b.entries)*entryMemory
+}
+
+// forget drops the blocks of a file that is gone. They count until their generation ends.
+func (c *blockCache) forget(file uint32) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.young, file)
+	delete(c.old, file)
 }
 
 // loadBlock returns the entries of an indexed run.

@@ -106,8 +106,8 @@ func (s *Store) RetryGap(group wal.GroupID, offset protocol.Offset) {
 	if err == nil && entries[r.holding(entries, offset)].position == 0 {
 		s.blocks.mu.Lock()
 		defer s.blocks.mu.Unlock()
-		delete(s.blocks.young, r.key())
-		delete(s.blocks.old, r.key())
+		delete(s.blocks.young[r.file.sequence], r.position)
+		delete(s.blocks.old[r.file.sequence], r.position)
 	}
 }
 

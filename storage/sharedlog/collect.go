@@ -306,6 +306,7 @@ func (s *Store) Drop(sequence uint32) (reusable bool, err error) {
 	if err != nil && !vfs.IsNotExist(err) {
 		return false, err
 	}
+	s.blocks.forget(sequence)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.files, sequence)

@@ -144,8 +144,26 @@ func TestBlockCacheIsBoundedAndKeepsWhatIsUsed(t *testing.T) {
 	full := &block{entries: make([]entry, maxRunBatches)}
 	for i := range uint32(5 * fit) {
 		c.put(blockKey{file: i}, full)
-		if used, n := c.get(blockKey{}), len(c.young)+len(c.old); used == nil || n > fit {
+		if used, n := c.get(blockKey{}), countBlocks(c.young)+countBlocks(c.old); used == nil || n > fit {
 			t.Fatalf("after %d blocks: %d are cached, want at most %d; the used one is %p", i, n, fit, used)
 		}
+	}
+}
+
+func countBlocks(g generation) (count int) {
+	for _, blocks := range g {
+		count += len(blocks)
+	}
+	return count
+}
+
+func TestTheBlocksOfAFreedFileLeaveTheCache(t *testing.T) {
+	f := newFixture(t)
+	f.write(1, 100)
+	f.keepAll()
+	before := countBlocks(f.blocks.young)
+	f.claim(1, 1)
+	if f.free(); before == 0 || countBlocks(f.blocks.young) > 0 {
+		t.Errorf("%d blocks were cached, and %d still are", before, countBlocks(f.blocks.young))
 	}
 }
