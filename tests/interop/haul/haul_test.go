@@ -58,9 +58,9 @@ func TestHaul(t *testing.T) {
 	h.awaitGroups()
 
 	var samples []sample
-	for cycle := 1; cycle == 1 || time.Since(h.begun) < *length; cycle++ {
+	for cycle := 1; cycle == 1 || samples[len(samples)-1].at < *length; cycle++ {
 		h.runCycle(cycle)
-		samples = append(samples, h.measure())
+		samples = append(samples, h.measure(samples))
 	}
 	ended := time.Now()
 	h.checkGrowth(samples)

@@ -22,9 +22,10 @@ const (
 	warmUp    = 10 * time.Minute
 	maxGrowth = 1.2
 
-	// A figure is the least of several readings, since a backup, an upload or a scrub may run during one.
-	readings     = 4
-	readingPause = 2 * time.Second
+	// A figure is the least of several readings, since a backup, an upload or a scrub may run during one. The
+	// two figures that are compared take a minute, in which the last segments are uploaded and closed.
+	fewReadings, manyReadings = 2, 30
+	readingPause              = 2 * time.Second
 )
 
 // resource is something that a process can leak.
@@ -54,9 +55,13 @@ func (h *haul) steadyNodes() []*lab.Node {
 	return slices.DeleteFunc(h.members(), func(n *lab.Node) bool { return n == h.victim() })
 }
 
-func (h *haul) measure() sample {
+func (h *haul) measure(earlier []sample) sample {
 	nodes := h.steadyNodes()
 	s := sample{at: time.Since(h.begun), figures: make([][]figure, len(nodes))}
+	readings := fewReadings
+	if *length > warmUp && s.at >= warmUp && (s.at >= *length || len(earlier) == 0 || earlier[len(earlier)-1].at < warmUp) {
+		readings = manyReadings
+	}
 	for range readings {
 		lab.Pass(h.Context(), readingPause)
 		for i, n := range nodes {
