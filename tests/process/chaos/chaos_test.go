@@ -137,11 +137,13 @@ func TestAKillThatDoesNotReachTheProgramIsNoPass(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pid")
 	t.Cleanup(func() {
 		text, _ := os.ReadFile(path)
-		if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil {
-			_ = syscall.Kill(pid, syscall.SIGKILL)
+		for line := range strings.FieldsSeq(string(text)) { // The command may have started a successor.
+			if pid, err := strconv.Atoi(line); err == nil {
+				_ = syscall.Kill(pid, syscall.SIGKILL)
+			}
 		}
 	})
-	detached := []string{"/bin/sh", "-c", `setsid "$@" >/dev/null 2>&1 & echo $! >"$0"; wait`, path}
+	detached := []string{"/bin/sh", "-c", `setsid /bin/sh -c 'echo $$ >>"$0"; exec "$@"' "$0" "$@" >/dev/null 2>&1 & wait`, path}
 	result := run(t, "inconclusive", strings.Fields(pipeline+"--nodes=1 --faults=1 --patience=20s "+
 		"--without=stops,freezes,rebalances,requests,refusals,network,nodes,actors"), append(detached, program("none")...)...)
 	if !strings.Contains(result.Runs[0].Problem, "still connected after SIGKILL") {
