@@ -67,3 +67,36 @@ func TestASalvageKeepsTheLastBatchOfACopyAndStopsItAfterALoss(t *testing.T) {
 		t.Errorf("got %+v, %v after a loss, want the copy stopped", salvaged.copy, err)
 	}
 }
+
+// A partition that is offline from its truncation until a failover never sees its topic follow.
+func TestASealedPartitionForksAlthoughItHasMissedTheTimeOfFollowing(t *testing.T) {
+	for _, test := range []struct {
+		name               string
+		target             image.Copy
+		isTruncated, forks bool
+	}{
+		{"failover", image.Copy{Phase: image.Promoted, Cluster: "other"}, false, true},
+		{"failover after a truncation", image.Copy{Phase: image.Promoted, Cluster: "other"}, true, true},
+		{"removal after a truncation", image.Copy{}, true, true},
+		{"seal that is lifted", image.Copy{}, false, false},
+	} {
+		b := newBench(t)
+		b.follow()
+		b.failOver()
+		b.do(Append{Batch: transactional(7, 0, 0), Verification: b.verified(7, 0, 0)})
+		b.do(ApproachCopy{Target: image.Copy{Phase: image.Sealed, Since: 6, Frozen: test.isTruncated}})
+		if test.isTruncated {
+			SetTruncation(b.replica, image.Partition{Truncation: &image.Truncation{Since: 6, End: 3}})
+		}
+		for test.target.Since = 9; !CopyStateOf(b.replica).Reached(&test.target); {
+			b.do(ApproachCopy{Target: test.target})
+		}
+		got := DescribeCopy(b.replica)
+		hasForked := got.State.Fork.Offset == 3 && got.State.Fork.Stable == 2 &&
+			got.State.Cluster == test.target.Cluster
+		if hasForked != test.forks || got.Open == test.forks || got.State.Phase != image.Writable {
+			t.Errorf("%s: got %+v with %+v; want a new fork that aborts the transaction: %v", test.name, got,
+				got.State.Fork, test.forks)
+		}
+	}
+}

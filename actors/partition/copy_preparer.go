@@ -83,6 +83,9 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 	if state.Last.Next > p.next { // A truncation has removed that batch.
 		state.Last = Fingerprint{}
 	}
+	if p.hasMissedFollowing(&r.Target) {
+		p.becomeFollowing(&state, &r)
+	}
 	switch state.Frozen = r.Target.Frozen; {
 	case state.Frozen && state.follows():
 	case state.Frozen:
@@ -104,6 +107,17 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 		state.Phase, state.Attempt = image.Writable, 0
 	}
 	return p.proposeCopyState(state)
+}
+
+// hasMissedFollowing reports whether the topic has followed a mirror and has stopped again, while the
+// partition stayed sealed because it had no leader. The partition must fork all the same: a truncation may
+// have taken it back behind its last fork, and into transactions that nobody else will end. A removed mirror
+// leaves no trace in the topic, so then only the truncation tells.
+func (p *Preparer) hasMissedFollowing(target *image.Copy) bool {
+	order := p.replica.truncation.order
+	isTruncated := p.copy.Frozen && order != nil && order.Since == p.copy.Since
+	return p.copy.Phase == image.Sealed && !target.Frozen &&
+		(target.Is(image.Promoted) || target.Is(image.Writable) && isTruncated)
 }
 
 func (p *Preparer) becomeFollowing(state *CopyState, r *ApproachCopy) {

@@ -22,6 +22,7 @@ import (
 //	           the topic no longer follows      aborting
 //	aborting   no transaction is open any more  writable, or sealed
 //	sealed     the topic is not sealed anymore  writable, or following
+//	           the topic has followed, and left  aborting
 //
 // A frozen partition keeps the phase following or failed, and is sealed otherwise.
 type CopyState struct {
