@@ -18,8 +18,11 @@ const (
 	grownProducing = "producing beside one disk"
 	grownConsuming = "cold consuming beside one disk"
 	grownTime      = "until the replicas are spread"
-	// maxSpreadTime is how long the replicas may take to spread.
-	maxSpreadTime = 5 * time.Minute
+	grownSorting   = "sorting after the moves"
+	// maxGrowthTime is how long the replicas may take to spread, and the first disk to free their space.
+	maxGrowthTime = 5 * time.Minute
+	// sortingPause is how long the node must have sorted nothing before its growth counts as complete.
+	sortingPause = 10 * time.Second
 	// coldMiB is how much a consumer reads for each disk.
 	coldMiB = 96
 )
@@ -32,7 +35,7 @@ var grownDisksScenario = scenario{
 	metrics: []metric{
 		{figure: grownProducing, unit: "x", higherIsBetter: true},
 		{figure: grownConsuming, unit: "x", higherIsBetter: true},
-		{figure: grownTime, unit: "s"},
+		{figure: grownTime, unit: "s"}, {figure: grownSorting, unit: "s"},
 	},
 }
 
@@ -61,14 +64,14 @@ func growDisks(ctx context.Context, b *bench, _ *system) (got figures, err error
 		if err != nil {
 			return err
 		}
-		took, err := g.grow(ctx)
+		spreading, sorting, err := g.grow(ctx)
 		if err != nil {
 			return err
 		}
 		producedAfter, consumedAfter, err := g.measure(ctx, limitedDisks)
 		got = figures{
 			grownProducing: producedAfter / produced, grownConsuming: consumedAfter / consumed,
-			grownTime: took.Seconds(),
+			grownTime: spreading.Seconds(), grownSorting: sorting.Seconds(),
 		}
 		return err
 	})
@@ -96,28 +99,47 @@ func (g growingNode) measure(ctx context.Context, disks int) (produced, consumed
 	return produced, consumed, err
 }
 
-// grow restarts the node with all disks, and floods it until it has no more replicas to move.
-func (g growingNode) grow(ctx context.Context) (time.Duration, error) {
+// grow restarts the node with all disks, and floods it until it has no more replicas to move and has freed
+// their space. The moves leave the WAL of the first disk three quarters dead, so the node sorts the rest of
+// it once. That takes the whole disk for some seconds, in which the producer waits for it.
+func (g growingNode) grow(ctx context.Context) (spreading, sorting time.Duration, err error) {
 	if err := g.nodes[0].stop(); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	if err := g.disks.start(ctx, g.system, limitedDisks); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	client, err := g.load.connect(g.bench, g.system, g.topic)
+	load, err := g.load.connect(g.bench, g.system, g.topic)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	defer client.stop()
-	for begun := time.Now(); time.Since(begun) < maxSpreadTime; {
-		if _, err := client.flood(ctx, 2*time.Second); err != nil {
+	defer load.stop()
+	spreading, err = floodUntil(ctx, load, func(time.Duration) (bool, error) { return g.isSpread(ctx) })
+	if err != nil {
+		return 0, 0, fmt.Errorf("spread the replicas: %w", err)
+	}
+	work := backlog{quiet: sortingPause}
+	_, err = floodUntil(ctx, load, func(elapsed time.Duration) (bool, error) {
+		now, err := g.progress(ctx)
+		now.elapsed, now.cpu = elapsed, 0 // The CPU time is that of the flood.
+		return work.observe(now), err
+	})
+	return spreading, work.busy, err
+}
+
+// floodUntil floods in steps of two seconds until isDone, and returns how long that has taken.
+func floodUntil(ctx context.Context, load *client, isDone func(elapsed time.Duration) (bool, error)) (
+	time.Duration, error,
+) {
+	for begun := time.Now(); time.Since(begun) < maxGrowthTime; {
+		if _, err := load.flood(ctx, 2*time.Second); err != nil {
 			return 0, err
 		}
-		if spread, err := g.isSpread(ctx); err != nil || spread {
+		if done, err := isDone(time.Since(begun)); err != nil || done {
 			return time.Since(begun), err
 		}
 	}
-	return 0, fmt.Errorf("the replicas have not spread in %v", maxSpreadTime)
+	return 0, fmt.Errorf("the node is not done after %v", maxGrowthTime)
 }
 
 // isSpread only reads the plan.
