@@ -55,6 +55,8 @@ type reservation struct {
 // their tables are better wide than broken.
 const (
 	maxFileLines     = 600
+	maxMethods       = 80
+	maxFields        = 30
 	maxFunctionLines = 70
 	maxLineLength    = 110
 )
