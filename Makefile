@@ -8,7 +8,7 @@ MAKEFLAGS   += --no-print-directory
         bench-cluster bench-everyday bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds space-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos model chaos-programs haul short-haul
 
-# Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
+# All tests but those of `make race` are built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
 # use a plain `go build`. tests/goflags.sh has the same flags for scripts.
 export CGO_ENABLED := 0
@@ -47,7 +47,7 @@ help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
 
 build: ## build bin/chronik-server, one static binary
-	go build -o bin/chronik-server ./cmd/chronik-server
+	go build -tags grpcnotrace -o bin/chronik-server ./cmd/chronik-server
 
 run: build ## build and start one node: Kafka on port 9092, data in ./data
 	./bin/chronik-server start

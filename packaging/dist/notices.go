@@ -17,7 +17,7 @@ var legal = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 
 // notices returns the licences of all linked libraries, most of which must be distributed with the binary.
 func notices() ([]byte, error) {
-	list := exec.Command("go", "list", "-deps", "-f",
+	list := exec.Command("go", "list", "-tags=grpcnotrace", "-deps", "-f",
 		"{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}{{end}}", "./cmd/chronik-server")
 	list.Dir, list.Stderr = root, os.Stderr
 	list.Env = append(os.Environ(), "GOOS=linux", "GOARCH=amd64", "CGO_ENABLED=0", "GOFLAGS=", "GOWORK=off")

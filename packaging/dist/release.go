@@ -76,7 +76,7 @@ func (r *release) compile(t target) error {
 	}
 	// Debug symbols are stripped: they are a third of the binary, and stack traces do not need them.
 	build := exec.Command("go", "build", "-trimpath", "-buildvcs=true", "-gcflags=all=-dwarf=false",
-		"-ldflags=-s -w", "-o", program, "./cmd/chronik-server")
+		"-tags=grpcnotrace", "-ldflags=-s -w", "-o", program, "./cmd/chronik-server")
 	build.Dir, build.Stdout, build.Stderr = root, os.Stderr, os.Stderr
 	// The builder's Go environment must not affect the result.
 	build.Env = append(os.Environ(), "GOOS="+t.os, "GOARCH="+t.arch, "CGO_ENABLED=0", "GOFLAGS=", "GOWORK=off",

@@ -121,7 +121,7 @@ func (b *bench) findLibrdkafka(ctx context.Context, folder string) error {
 // build makes one program as it would be shipped.
 func (b *bench) build(ctx context.Context, module, source, name string) (string, error) {
 	output := filepath.Join(b.dir, name)
-	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", output, source)
+	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-tags=grpcnotrace", "-o", output, source)
 	command.Dir = module
 	command.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if text, err := command.CombinedOutput(); err != nil {
