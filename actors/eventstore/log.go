@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/internal/retriable"
 )
 
@@ -142,7 +143,7 @@ var errBehind = errors.New("the leader's log ends before this offset")
 // end returns the high watermark, which is too low if a former leader answers.
 func (l *partitionLog) end() (offset int64, err error) {
 	err = l.atLeader(func(ctx context.Context, reader logreader.Reader) error {
-		offset, err = reader.Offset(ctx, logreader.LogEnd)
+		offset, err = reader.Offset(ctx, requests.LogEnd)
 		return err
 	})
 	if err != nil {

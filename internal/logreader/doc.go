@@ -2,7 +2,7 @@
 // that: it has one position for each partition, reads ahead of it, and hides batches and retried errors.
 //
 // A Reader sends the requests, and Leaders finds the brokers to send them to. Nothing is retried here, since
-// each caller has its own time limit. The package imports nothing of Chronik, and any package may import it.
+// each caller has its own time limit. Any package may import it.
 //
 // This package is not part of the supported API.
 package logreader

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // Neither of these errors means that the log ends. A caller that expects records asks again.
@@ -58,12 +60,9 @@ type Fetched struct {
 // Fetch reads from the batch that has offset. The error is ErrEmpty, ErrNoPartition, a *kerr.Error or that of
 // the connection. Even with an error, the result has what the leader has answered.
 func (r Reader) Fetch(ctx context.Context, offset int64, options Options) (Fetched, error) {
-	wanted := kmsg.NewFetchRequestTopicPartition()
-	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = r.Partition, offset, options.MaxBytes
-	request := kmsg.NewPtrFetchRequest()
-	request.MaxBytes, request.Topics = options.MaxBytes, []kmsg.FetchRequestTopic{
-		{Topic: r.Topic, TopicID: r.TopicID, Partitions: []kmsg.FetchRequestTopicPartition{wanted}},
-	}
+	request, topic := kmsg.NewPtrFetchRequest(), requests.Topic{Name: r.Topic, ID: r.TopicID}
+	request.MaxBytes = options.MaxBytes
+	requests.AddFetched(request, topic, r.Partition, offset, options.MaxBytes)
 	if options.MaxWait > 0 {
 		request.MinBytes, request.MaxWaitMillis = 1, int32(options.MaxWait.Milliseconds())
 	}
@@ -72,7 +71,7 @@ func (r Reader) Fetch(ctx context.Context, offset int64, options Options) (Fetch
 		decoding.Offset = 0
 	}
 	if options.Committed {
-		request.IsolationLevel, decoding.IsolationLevel = 1, kgo.ReadCommitted()
+		request.IsolationLevel, decoding.IsolationLevel = requests.ReadCommitted, kgo.ReadCommitted()
 	}
 	response, err := request.RequestWith(ctx, r.Leader)
 	if err != nil {
@@ -109,20 +108,10 @@ func (f *Fetched) Records() (records []*kgo.Record, next int64, err error) {
 	return decoded.Records, next, decoded.Err
 }
 
-// These timestamps make ListOffsets return the high watermark and the log start offset.
-const (
-	LogEnd   = -1
-	LogStart = -2
-)
-
-// Offset returns the offset of LogStart or LogEnd.
+// Offset returns the offset of requests.LogStart or requests.LogEnd.
 func (r Reader) Offset(ctx context.Context, timestamp int64) (int64, error) {
-	wanted := kmsg.NewListOffsetsRequestTopicPartition()
-	wanted.Partition, wanted.Timestamp = r.Partition, timestamp
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.Topics = []kmsg.ListOffsetsRequestTopic{
-		{Topic: r.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{wanted}},
-	}
+	request := requests.ListOffsets(requests.ReadUncommitted)
+	requests.AddListed(request, r.Topic, r.Partition, timestamp)
 	response, err := request.RequestWith(ctx, r.Leader)
 	if err != nil {
 		return 0, err
@@ -137,7 +126,7 @@ func (r Reader) Offset(ctx context.Context, timestamp int64) (int64, error) {
 // SkipDeleted returns the log start offset, for an offset that Fetch has found out of range. If the offset is
 // beyond the end instead, the error is kerr.OffsetOutOfRange. With any error it returns offset itself.
 func (r Reader) SkipDeleted(ctx context.Context, offset int64) (int64, error) {
-	start, err := r.Offset(ctx, LogStart)
+	start, err := r.Offset(ctx, requests.LogStart)
 	if err != nil || start <= offset {
 		return offset, cmp.Or[error](err, kerr.OffsetOutOfRange)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -136,7 +137,7 @@ func TestOnlyDeletedOffsetsAreSkipped(t *testing.T) {
 		leader := &fakeClient{response: &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{Partitions: test.start}}}}
 		got, err := Reader{Leader: leader, Partition: 3}.SkipDeleted(t.Context(), 10)
 		asked := leader.requests[0].(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0]
-		if got != test.want || !errors.Is(err, test.err) || asked.Timestamp != LogStart || asked.Partition != 3 {
+		if got != test.want || !errors.Is(err, test.err) || asked.Timestamp != requests.LogStart || asked.Partition != 3 {
 			t.Errorf("%+v: got %d, %v after asking for %+v", test, got, err, asked)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // topicLogs describes all partitions of a topic, or says why they are unknown.
@@ -51,25 +51,19 @@ func (c *cluster) listLogs(topics []string) error {
 		}
 		c.logs[valueOr(topic.Topic, "")] = topicLogs{topic.TopicID, partitions, kerr.ErrorForCode(topic.ErrorCode)}
 	}
-	c.listOffsets(logreader.LogStart, func(log *partitionLog, offset int64) { log.start = offset })
-	c.listOffsets(logreader.LogEnd, func(log *partitionLog, offset int64) { log.end = offset })
+	c.listOffsets(requests.LogStart, func(log *partitionLog, offset int64) { log.start = offset })
+	c.listOffsets(requests.LogEnd, func(log *partitionLog, offset int64) { log.end = offset })
 	return c.ctx.Err()
 }
 
 // listOffsets calls store with the offset of each partition in c.logs whose leader answers.
 func (c *cluster) listOffsets(timestamp int64, store func(*partitionLog, int64)) {
-	request := kmsg.NewPtrListOffsetsRequest()
+	request := requests.ListOffsets(requests.ReadUncommitted)
 	for name, logs := range c.logs {
-		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
 		for number, log := range logs.partitions {
 			if log.leader >= 0 {
-				one := kmsg.NewListOffsetsRequestTopicPartition()
-				one.Partition, one.Timestamp = number, timestamp
-				topic.Partitions = append(topic.Partitions, one)
+				requests.AddListed(request, name, number, timestamp)
 			}
-		}
-		if len(topic.Partitions) > 0 {
-			request.Topics = append(request.Topics, topic)
 		}
 	}
 	if len(request.Topics) == 0 {
@@ -80,11 +74,9 @@ func (c *cluster) listOffsets(timestamp int64, store func(*partitionLog, int64))
 			c.note("not all is known: %v", shard.Err)
 			continue
 		}
-		for _, topic := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
-			for _, one := range topic.Partitions {
-				if log := c.logs[topic.Topic].partitions[one.Partition]; log != nil && one.ErrorCode == 0 {
-					store(log, one.Offset)
-				}
+		for topic, listed := range requests.Listed(shard.Resp.(*kmsg.ListOffsetsResponse)) {
+			if log := c.logs[topic].partitions[listed.Partition]; log != nil && listed.ErrorCode == 0 {
+				store(log, listed.Offset)
 			}
 		}
 	}

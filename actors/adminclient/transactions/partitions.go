@@ -12,16 +12,11 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // requestTimeout limits each round of requests, so that a node that hangs does not hide what the others know.
 const requestTimeout = 5 * time.Second
-
-// The isolation levels of ListOffsets.
-const (
-	readUncommitted = 0
-	readCommitted   = 1
-)
 
 // cluster sends the requests about transactions.
 type cluster struct {
@@ -71,12 +66,12 @@ type openTransaction struct {
 // scan returns the state of the partitions whose leaders answer, and an error if some are missing.
 func (c cluster) scan(partitions map[string][]int32) (map[topicPartition]*partitionState, error) {
 	// The end is read first. A last stable offset that is read later and is lower proves an open transaction.
-	ends, endErr := c.listEnds(partitions, readUncommitted)
+	ends, endErr := c.listEnds(partitions, requests.ReadUncommitted)
 	answered := map[string][]int32{}
 	for p := range ends {
 		answered[p.topic] = append(answered[p.topic], p.partition)
 	}
-	stable, stableErr := c.listEnds(answered, readCommitted)
+	stable, stableErr := c.listEnds(answered, requests.ReadCommitted)
 	states, blocked := make(map[topicPartition]*partitionState, len(stable)), []topicPartition{}
 	for p, offset := range stable {
 		states[p] = &partitionState{lastStable: offset, end: max(offset, ends[p])}
@@ -94,19 +89,14 @@ func (c cluster) scan(partitions map[string][]int32) (map[topicPartition]*partit
 // listEnds returns the end of each partition at an isolation level, and an error if some are missing.
 func (c cluster) listEnds(partitions map[string][]int32, isolation int8,
 ) (ends map[topicPartition]int64, err error) {
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.IsolationLevel = isolation
+	request := requests.ListOffsets(isolation)
 	for name, numbers := range partitions {
 		if len(numbers) == 0 || c.session.Lacks(acl.Describe, acl.Topic(name)) {
 			continue
 		}
-		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
 		for _, number := range numbers {
-			partition := kmsg.NewListOffsetsRequestTopicPartition()
-			partition.Partition, partition.Timestamp = number, -1
-			topic.Partitions = append(topic.Partitions, partition)
+			requests.AddListed(request, name, number, requests.LogEnd)
 		}
-		request.Topics = append(request.Topics, topic)
 	}
 	if len(request.Topics) == 0 {
 		return nil, nil
@@ -117,14 +107,12 @@ func (c cluster) listEnds(partitions map[string][]int32, isolation int8,
 			err = shard.Err
 			continue
 		}
-		for _, topic := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
-			for _, answer := range topic.Partitions {
-				p := topicPartition{topic.Topic, answer.Partition}
-				if refused := kerr.ErrorForCode(answer.ErrorCode); refused != nil {
-					err = fmt.Errorf("%v: %w", p, refused)
-				} else if answer.Offset >= 0 {
-					ends[p] = answer.Offset
-				}
+		for topic, answer := range requests.Listed(shard.Resp.(*kmsg.ListOffsetsResponse)) {
+			p := topicPartition{topic, answer.Partition}
+			if refused := kerr.ErrorForCode(answer.ErrorCode); refused != nil {
+				err = fmt.Errorf("%v: %w", p, refused)
+			} else if answer.Offset >= 0 {
+				ends[p] = answer.Offset
 			}
 		}
 	}

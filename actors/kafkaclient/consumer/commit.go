@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -83,15 +84,10 @@ func (m *member) commitRequest() (kmsg.Request, []commitEntry) {
 	slices.SortFunc(entries, func(a, b commitEntry) int { return a.claim.id.compare(b.claim.id) })
 	r := kmsg.NewPtrOffsetCommitRequest()
 	r.Group, r.MemberID, r.Generation = m.options.Group, m.id, m.epoch
-	for i, e := range entries {
-		if i == 0 || e.claim.id.topic != entries[i-1].claim.id.topic {
-			r.Topics = append(r.Topics, kmsg.OffsetCommitRequestTopic{Topic: e.claim.Topic, TopicID: e.claim.id.topic})
-		}
-		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset, p.LeaderEpoch = e.claim.Index, e.next.offset, e.next.epoch
-		p.Metadata = m.originOf(e.claim).metadata(e.next.offset)
-		last := &r.Topics[len(r.Topics)-1]
-		last.Partitions = append(last.Partitions, p)
+	for _, e := range entries {
+		topic, offset := requests.Topic{Name: e.claim.Topic, ID: e.claim.id.topic}, e.next.offset
+		p := requests.AddCommit(r, topic, e.claim.Index, offset, m.originOf(e.claim).metadata(offset))
+		p.LeaderEpoch = e.next.epoch
 	}
 	return r, entries
 }

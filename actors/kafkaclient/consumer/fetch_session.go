@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // fetchSession is the incremental fetch session with one leader (KIP-227): a request lists only the
@@ -47,14 +49,8 @@ func (s *fetchSession) nextRequest() *kmsg.FetchRequest {
 		if known, _ := findEntry(s.sent, id); known == want {
 			continue
 		}
-		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].TopicID != id.topic {
-			r.Topics = append(r.Topics, kmsg.FetchRequestTopic{TopicID: id.topic})
-		}
-		p := kmsg.NewFetchRequestTopicPartition()
-		p.Partition, p.FetchOffset, p.CurrentLeaderEpoch = id.index, want.from.offset, want.leaderEpoch
-		p.LastFetchedEpoch, p.PartitionMaxBytes = want.from.epoch, prefetchBytes
-		last := &r.Topics[len(r.Topics)-1]
-		last.Partitions = append(last.Partitions, p)
+		p := requests.AddFetched(r, requests.Topic{ID: id.topic}, id.index, want.from.offset, prefetchBytes)
+		p.CurrentLeaderEpoch, p.LastFetchedEpoch = want.leaderEpoch, want.from.epoch
 	}
 	for _, old := range s.sent {
 		if _, stays := findEntry(s.wanted, old.cursor.id); !stays {

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -103,7 +104,7 @@ func (f *fakeCluster) respond(request kmsg.Request) kmsg.Response {
 		}
 	case *kmsg.ListOffsetsResponse:
 		r.Topics = []kmsg.ListOffsetsResponseTopic{{Partitions: make([]kmsg.ListOffsetsResponseTopicPartition, 1)}}
-		if p := request.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0]; p.Timestamp == latestTimestamp {
+		if p := request.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0]; p.Timestamp == requests.LogEnd {
 			r.Topics[0].Partitions[0].Offset = f.ends[p.CurrentLeaderEpoch]
 		}
 	}

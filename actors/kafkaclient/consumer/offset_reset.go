@@ -10,13 +10,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
-)
-
-// The timestamps by which ListOffsets asks for the two ends of a log.
-const (
-	latestTimestamp   = -1
-	earliestTimestamp = -2
 )
 
 // A leader is confirmed by leaderChecks metadata refreshes, which rotate through several brokers.
@@ -31,9 +26,9 @@ var errFormerOffset = errors.New(
 // seekStart moves a cursor to where Options.From says. All records of a topic that was created again are
 // newer than the group.
 func (f *fetcher) seekStart(c *kit.Context, one *cursor) {
-	timestamp := int64(earliestTimestamp)
+	timestamp := int64(requests.LogStart)
 	if f.options.From == kafkaclient.Latest && !one.claim.recreated {
-		timestamp = latestTimestamp
+		timestamp = requests.LogEnd
 	}
 	f.listOffset(c, one, timestamp, f.isolation(), func(c *kit.Context, at position) {
 		f.seek(c, one, position{at.offset, noEpoch})
@@ -54,7 +49,7 @@ func (f *fetcher) seek(c *kit.Context, one *cursor, to position) {
 // onOutOfRange moves a cursor that is outside its log, and reports that. It asks the leader for both ends
 // first, because a replica that lags reports the same error.
 func (f *fetcher) onOutOfRange(c *kit.Context, one *cursor) {
-	f.listOffset(c, one, earliestTimestamp, 0, func(c *kit.Context, at position) {
+	f.listOffset(c, one, requests.LogStart, 0, func(c *kit.Context, at position) {
 		switch start := at.offset; {
 		case one.offset < start:
 			one.claim.report(c, kafkaclient.RecordsLost, one.offset, fmt.Errorf(
@@ -70,7 +65,7 @@ func (f *fetcher) onOutOfRange(c *kit.Context, one *cursor) {
 
 func (f *fetcher) checkEnd(c *kit.Context, one *cursor) {
 	leader := one.leader()
-	f.listOffset(c, one, latestTimestamp, 0, func(c *kit.Context, at position) {
+	f.listOffset(c, one, requests.LogEnd, 0, func(c *kit.Context, at position) {
 		end := at.offset
 		if one.offset <= end {
 			f.onError(c, one, protocol.Errorf(protocol.OffsetNotAvailable, ""))
@@ -124,7 +119,7 @@ func (f *fetcher) lookUpEnd(c *kit.Context, one *claim) {
 		return
 	}
 	one.lookingUp = true
-	f.askOffset(c, one, latestTimestamp, f.isolation(), func(c *kit.Context, end position, err error) {
+	f.askOffset(c, one, requests.LogEnd, f.isolation(), func(c *kit.Context, end position, err error) {
 		if one.lookingUp = false; err != nil {
 			f.metadata.Refresh(c)
 			return
@@ -138,13 +133,8 @@ func (f *fetcher) askOffset(c *kit.Context, one *claim, timestamp int64, isolati
 	then func(*kit.Context, position, error),
 ) {
 	leader := f.metadata.Topic(one.Topic).Leader(one.Index)
-	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Partition, p.Timestamp, p.CurrentLeaderEpoch = one.Index, timestamp, leader.Epoch
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.IsolationLevel = isolation
-	request.Topics = []kmsg.ListOffsetsRequestTopic{
-		{Topic: one.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}},
-	}
+	request := requests.ListOffsets(isolation)
+	requests.AddListed(request, one.Topic, one.Index, timestamp).CurrentLeaderEpoch = leader.Epoch
 	call := kafkaclient.Call{Address: leader.Address, Request: request}
 	kafkaclient.Send(c, f.options.Transport, call, func(c *kit.Context, r *kmsg.ListOffsetsResponse, err error) {
 		if err == nil && (len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1) {

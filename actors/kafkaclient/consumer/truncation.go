@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -45,7 +46,7 @@ func (one *cursor) lastCommon(epoch int32, end int64) position {
 // onDiverged handles the leader's answer that epoch ends at end (KIP-320). For an epoch before the first of
 // a log, Chronik answers with the end of the log, although all records up to there are new to the cursor.
 func (f *fetcher) onDiverged(c *kit.Context, one *cursor, leader kafkaclient.Leader, epoch int32, end int64) {
-	f.listOffset(c, one, earliestTimestamp, 0, func(c *kit.Context, start position) {
+	f.listOffset(c, one, requests.LogStart, 0, func(c *kit.Context, start position) {
 		if start.offset < end && start.epoch > epoch {
 			epoch, end = noEpoch, start.offset
 		}
@@ -74,7 +75,7 @@ func (f *fetcher) rewind(c *kit.Context, one *cursor, leader kafkaclient.Leader,
 // epoch than the cursor's. Such a log has lost all its earlier epochs, for which Chronik reports no
 // divergence.
 func (f *fetcher) checkLogStart(c *kit.Context, one *cursor, epoch int32) {
-	f.listOffset(c, one, earliestTimestamp, 0, func(c *kit.Context, start position) {
+	f.listOffset(c, one, requests.LogStart, 0, func(c *kit.Context, start position) {
 		if start.offset < one.offset && start.epoch > one.epoch {
 			f.rewind(c, one, one.leader(), noEpoch, start.offset)
 			return

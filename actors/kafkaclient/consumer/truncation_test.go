@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -88,7 +89,7 @@ func (l *logCluster) serve(request kmsg.Request) kmsg.Response {
 		}}
 	case *kmsg.ListOffsetsRequest:
 		p := kmsg.ListOffsetsResponseTopicPartition{LeaderEpoch: l.log[0]}
-		if r.Topics[0].Partitions[0].Timestamp == latestTimestamp {
+		if r.Topics[0].Partitions[0].Timestamp == requests.LogEnd {
 			p.Offset, p.LeaderEpoch = int64(len(l.log)), l.epoch
 		}
 		return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{

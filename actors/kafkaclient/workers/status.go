@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 const (
@@ -17,8 +18,6 @@ const (
 	statusTimeout = 2 * time.Second
 	// maxDescribes bounds the requests that wait for a status. Further ones are refused.
 	maxDescribes = 1000
-	// latestTimestamp asks ListOffsets for the end of a log.
-	latestTimestamp = -1
 )
 
 var errTooManyDescribes = errors.New("too many requests wait for the status")
@@ -103,17 +102,12 @@ func (m *member) askPositions(c *kit.Context) {
 
 // askEnds asks a leader for the end offsets of its partitions. They stay unknown after an error.
 func (m *member) askEnds(c *kit.Context, s *session) {
-	request := kmsg.NewPtrListOffsetsRequest()
+	request := requests.ListOffsets(requests.ReadUncommitted)
 	if m.rules.readCommitted {
-		request.IsolationLevel = 1
+		request.IsolationLevel = requests.ReadCommitted
 	}
 	for id, name := range kit.InOrderOf(s.wanted, partitionID.compare) {
-		if len(request.Topics) == 0 || request.Topics[len(request.Topics)-1].Topic != name {
-			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: name})
-		}
-		p, last := kmsg.NewListOffsetsRequestTopicPartition(), &request.Topics[len(request.Topics)-1]
-		p.Partition, p.Timestamp = id.index, latestTimestamp
-		last.Partitions = append(last.Partitions, p)
+		requests.AddListed(request, name, id.index, requests.LogEnd)
 	}
 	if len(request.Topics) == 0 {
 		return
@@ -125,11 +119,9 @@ func (m *member) askEnds(c *kit.Context, s *session) {
 		if err != nil {
 			return
 		}
-		for _, topic := range r.Topics {
-			for _, p := range topic.Partitions {
-				if p.ErrorCode == 0 {
-					m.status.ends[kafkaclient.Partition{Topic: topic.Topic, Index: p.Partition}] = p.Offset
-				}
+		for topic, p := range requests.Listed(r) {
+			if p.ErrorCode == 0 {
+				m.status.ends[kafkaclient.Partition{Topic: topic, Index: p.Partition}] = p.Offset
 			}
 		}
 	})

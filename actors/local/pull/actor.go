@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -172,14 +173,10 @@ func (a *Actor) request() *protocol.Request {
 	body.MinBytes, body.MaxBytes = a.query.MinBytes, a.query.MaxBytes
 	body.MaxWaitMillis = int32(max(0, min(a.query.Wait, time.Hour)).Milliseconds())
 	if a.query.Committed {
-		body.IsolationLevel = 1
+		body.IsolationLevel = requests.ReadCommitted
 	}
-	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = a.query.Partition, a.query.Offset, a.query.MaxBytes
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic = a.query.Topic
-	topic.Partitions = append(topic.Partitions, p)
-	body.Topics = append(body.Topics, topic)
+	topic := requests.Topic{Name: a.query.Topic}
+	requests.AddFetched(body, topic, a.query.Partition, a.query.Offset, a.query.MaxBytes)
 	return &protocol.Request{Header: protocol.Header{Key: body.Key(), Version: version}, Body: body}
 }
 

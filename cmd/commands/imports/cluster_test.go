@@ -13,7 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/chroniktest"
-	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -178,7 +178,7 @@ func TestAnInterruptedCopyEndsEqual(t *testing.T) {
 		if err := comparison.Run(); err != nil || comparison.Equal != 200 {
 			t.Errorf("got %d equal records, %v, want 200", comparison.Equal, err)
 		}
-		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != 200 {
+		if end, err := to.offset(bounded(t), orders, requests.LogEnd); err != nil || end != 200 {
 			t.Errorf("the copy ends at %d, %v, want 200", end, err)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/internal/backoff"
-	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -46,7 +46,7 @@ func (l load) bytes() int64 {
 
 // copy continues the copy of a partition until it has all committed records below an offset.
 func (c *copier) copy(ctx context.Context, partition topicPartition, until protocol.Offset) error {
-	end, err := c.to.offset(ctx, partition, logreader.LogEnd)
+	end, err := c.to.offset(ctx, partition, requests.LogEnd)
 	if err != nil || end >= until {
 		return err
 	}
@@ -131,7 +131,7 @@ func (c *copier) write(ctx context.Context, partition topicPartition, batches []
 		if !errors.Is(err, errMisplaced) {
 			return err
 		}
-		end, err := c.to.offset(ctx, partition, logreader.LogEnd)
+		end, err := c.to.offset(ctx, partition, requests.LogEnd)
 		if err != nil {
 			return err
 		}
@@ -170,7 +170,7 @@ func placeOf(batches []batch.Batch, end protocol.Offset) protocol.Offset {
 
 // trim deletes the records of the copy before an offset.
 func (c *copier) trim(ctx context.Context, partition topicPartition, start protocol.Offset) error {
-	copyStart, err := c.to.offset(ctx, partition, logreader.LogStart)
+	copyStart, err := c.to.offset(ctx, partition, requests.LogStart)
 	if err != nil || copyStart >= start {
 		return err
 	}

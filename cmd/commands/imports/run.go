@@ -18,7 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
-	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -259,7 +259,7 @@ func (r *run) copyPartition(ctx context.Context, one *work, at topicPartition) e
 		return err
 	}
 	p.writing, p.end = false, max(p.end, p.there.stable, copier.end)
-	start, err := r.from.offset(ctx, at, logreader.LogStart)
+	start, err := r.from.offset(ctx, at, requests.LogStart)
 	if err != nil {
 		return err
 	}

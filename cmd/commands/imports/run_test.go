@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -135,7 +135,7 @@ func TestATransactionThatStaysOpenIsNamed(t *testing.T) {
 		if err := r.copyAll(noting(t, io.Discard)); err != nil || len(r.Open) > 0 {
 			t.Errorf("got %v, %v open", err, r.Open)
 		}
-		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != 22 {
+		if end, err := to.offset(bounded(t), orders, requests.LogEnd); err != nil || end != 22 {
 			t.Errorf("the copy ends at %d, %v, want 22", end, err)
 		}
 	})
@@ -161,7 +161,7 @@ func TestATopicThatIsMadeAnewIsNotMixed(t *testing.T) {
 		if err := r.copyAll(noting(t, io.Discard)); err != nil || r.problem() == nil {
 			t.Error("the records of the new topic were added to those of the old one")
 		}
-		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != protocol.Offset(10) {
+		if end, err := to.offset(bounded(t), orders, requests.LogEnd); err != nil || end != protocol.Offset(10) {
 			t.Errorf("the copy ends at %d, %v, want 10", end, err)
 		}
 	})

@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
-	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -176,7 +176,7 @@ func encodeState(key stateKey, value *stateValue) (record batch.Record, err erro
 func (c *cluster) appendState(ctx context.Context, records []batch.Record) error {
 	at := topicPartition{StateTopic, 0}
 	return retry(ctx, func() error {
-		end, err := c.offset(ctx, at, logreader.LogEnd)
+		end, err := c.offset(ctx, at, requests.LogEnd)
 		if err != nil {
 			return err
 		}

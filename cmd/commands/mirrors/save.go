@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -135,7 +136,7 @@ func (w *saver) prepareSave(name string, partitions int, index int32) (end int64
 	}
 	err = retry(w.Context, func() error {
 		return w.logs.leaders.Do(w.Context, name, index, func(r logreader.Reader) (err error) {
-			end, err = r.Offset(w.Context, logreader.LogEnd)
+			end, err = r.Offset(w.Context, requests.LogEnd)
 			return err
 		})
 	})

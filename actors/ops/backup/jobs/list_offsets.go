@@ -11,13 +11,10 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
-// What ListOffsets is asked for.
-const (
-	listOffsetsVersion = 8
-	latest, earliest   = -1, -2
-)
+const listOffsetsVersion = 8
 
 // extent is a partition with the offsets and the log state that its leader has reported.
 type extent struct {
@@ -86,10 +83,10 @@ func (n *Node) byLeader(all []*extent) (leaders []int32, batches [][]*extent) {
 
 // measureAt fetches start offsets before end offsets, so that no start is beyond its end.
 func (n *Node) measureAt(ctx context.Context, leader int32, batch []*extent) {
-	starts, err := n.listOffsets(ctx, leader, batch, earliest)
+	starts, err := n.listOffsets(ctx, leader, batch, requests.LogStart)
 	var ends []kmsg.ListOffsetsResponseTopicPartition
 	if err == nil {
-		ends, err = n.listOffsets(ctx, leader, batch, latest)
+		ends, err = n.listOffsets(ctx, leader, batch, requests.LogEnd)
 	}
 	for i, one := range batch {
 		switch {
@@ -110,15 +107,10 @@ func (n *Node) measureAt(ctx context.Context, leader int32, batch []*extent) {
 // listOffsets returns one answer for each partition, in their order.
 func (n *Node) listOffsets(ctx context.Context, leader int32, batch []*extent, which int64,
 ) ([]kmsg.ListOffsetsResponseTopicPartition, error) {
-	r := kmsg.NewPtrListOffsetsRequest()
+	r := requests.ListOffsets(requests.ReadUncommitted)
 	r.Version = listOffsetsVersion
-	for _, one := range batch {
-		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic.Name {
-			r.Topics = append(r.Topics, kmsg.ListOffsetsRequestTopic{Topic: one.topic.Name})
-		}
-		topic, p := &r.Topics[len(r.Topics)-1], kmsg.NewListOffsetsRequestTopicPartition()
-		p.Partition, p.Timestamp = one.index, which
-		topic.Partitions = append(topic.Partitions, p)
+	for _, asked := range batch {
+		requests.AddListed(r, asked.topic.Name, asked.index, which)
 	}
 	response, err := ask[*kmsg.ListOffsetsResponse](ctx, n, leader, r)
 	if err != nil {

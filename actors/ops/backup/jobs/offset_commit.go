@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/internal/capacity"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -155,13 +156,8 @@ func (n *Node) commitOffsets(
 ) error {
 	r := kmsg.NewPtrOffsetCommitRequest()
 	r.Version, r.Group = offsetCommitVersion, group
-	for _, one := range batch {
-		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic {
-			r.Topics = append(r.Topics, kmsg.OffsetCommitRequestTopic{Topic: one.topic})
-		}
-		topic, p := &r.Topics[len(r.Topics)-1], kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset, p.Metadata = one.Partition, one.Offset, kmsg.StringPtr(string(one.Metadata))
-		topic.Partitions = append(topic.Partitions, p)
+	for _, at := range batch {
+		requests.AddCommit(r, requests.Topic{Name: at.topic}, at.Partition, at.Offset, new(string(at.Metadata)))
 	}
 	response, err := ask[*kmsg.OffsetCommitResponse](ctx, n, coordinator, r)
 	if err != nil {
@@ -177,13 +173,8 @@ func (n *Node) commitOffsets(
 
 func (n *Node) alterShares(ctx context.Context, coordinator int32, group string, batch []groupOffset) error {
 	r := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
-	for _, one := range batch {
-		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic {
-			r.Topics = append(r.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: one.topic})
-		}
-		topic := &r.Topics[len(r.Topics)-1]
-		topic.Partitions = append(topic.Partitions,
-			kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: one.Partition, StartOffset: one.Offset})
+	for _, at := range batch {
+		requests.AddShareStart(r, at.topic, at.Partition, at.Offset)
 	}
 	response, err := ask[*kmsg.AlterShareGroupOffsetsResponse](ctx, n, coordinator, r)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 const (
@@ -88,14 +89,9 @@ func (l *lane) request(bytes int32, all func() []*cursor) *kmsg.FetchRequest {
 		if p.step != fetching {
 			continue
 		}
-		if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != p.place.Topic {
-			r.Topics = append(r.Topics, kmsg.FetchRequestTopic{Topic: p.place.Topic, TopicID: p.SourceID})
-		}
-		asked := kmsg.NewFetchRequestTopicPartition()
-		asked.Partition, asked.FetchOffset = p.place.Partition, int64(p.tail.position())
-		asked.CurrentLeaderEpoch, asked.PartitionMaxBytes = p.SourceEpoch, partitionBytes
-		topic := &r.Topics[len(r.Topics)-1]
-		topic.Partitions = append(topic.Partitions, asked)
+		topic := requests.Topic{Name: p.place.Topic, ID: p.SourceID}
+		asked := requests.AddFetched(r, topic, p.place.Partition, int64(p.tail.position()), partitionBytes)
+		asked.CurrentLeaderEpoch = p.SourceEpoch
 	}
 	for _, place := range slices.SortedFunc(maps.Keys(l.left), site.Place.Compare) {
 		r.ForgottenTopics = append(r.ForgottenTopics, kmsg.FetchRequestForgottenTopic{

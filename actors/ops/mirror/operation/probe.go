@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
 	"github.com/chronik-go/chronik/actors/request/cuts"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -134,11 +135,7 @@ func (p *probing) tryReading(c *kit.Context, done steps.Done) {
 	steps.Each(leaders, site.Parallel, func(c *kit.Context, leader string, done steps.Done) {
 		request := kmsg.NewPtrFetchRequest()
 		for _, place := range slices.CompactFunc(led[leader], sameTopic) {
-			asked := kmsg.NewFetchRequestTopicPartition()
-			asked.Partition, asked.FetchOffset = place.Partition, 1<<62
-			request.Topics = append(request.Topics, kmsg.FetchRequestTopic{
-				Topic: place.Topic, Partitions: []kmsg.FetchRequestTopicPartition{asked},
-			})
+			requests.AddFetched(request, requests.Topic{Name: place.Topic}, place.Partition, 1<<62, 0)
 		}
 		call := site.FetchVersions(kafkaclient.Call{Address: leader, Request: request}, false)
 		site.Send(c, p.source, call, func(c *kit.Context, response *kmsg.FetchResponse, err error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // readBytes is the size of the response to api.Read, except for a larger batch.
@@ -71,14 +72,12 @@ func (w *reading) read(c *kit.Context, source site.Source, leader string, place 
 
 func (w *reading) fetch(c *kit.Context, source site.Source, leader string, place site.Place, done steps.Done,
 ) {
-	request, asked := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
-	asked.Partition, asked.FetchOffset = place.Partition, int64(w.request.Offset)
-	if asked.PartitionMaxBytes = readBytes; w.request.OneBatch {
+	request, topic := kmsg.NewPtrFetchRequest(), requests.Topic{Name: place.Topic}
+	request.IsolationLevel = requests.ReadCommitted
+	request.MaxBytes, request.MinBytes, request.MaxWaitMillis = readBytes, 1, 500
+	asked := requests.AddFetched(request, topic, place.Partition, int64(w.request.Offset), readBytes)
+	if w.request.OneBatch {
 		asked.PartitionMaxBytes = 1
-	}
-	request.MaxBytes, request.IsolationLevel, request.MinBytes, request.MaxWaitMillis = readBytes, 1, 1, 500
-	request.Topics = []kmsg.FetchRequestTopic{
-		{Topic: place.Topic, Partitions: []kmsg.FetchRequestTopicPartition{asked}},
 	}
 	call := site.FetchVersions(kafkaclient.Call{Address: leader, Request: request}, false)
 	site.Send(c, source, call, func(c *kit.Context, response *kmsg.FetchResponse, err error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/admintag"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -62,28 +63,21 @@ func (o Offsets) Of(place Place) Offset {
 // ListOffsets returns the request for a bound of partitions. epochOf gives their current leader epochs, and
 // may be nil.
 func ListOffsets(places []Place, bound Bound, epochOf func(Place) int32) *kmsg.ListOffsetsRequest {
-	const flexibleVersion, latest, earliest = 6, -1, -2
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.Version = flexibleVersion
-	if bound == LastStable {
-		request.IsolationLevel = 1
+	const flexibleVersion = 6
+	request, timestamp := requests.ListOffsets(requests.ReadUncommitted), int64(requests.LogEnd)
+	switch request.Version = flexibleVersion; bound {
+	case LastStable:
+		request.IsolationLevel = requests.ReadCommitted
+	case LogStart:
+		timestamp = requests.LogStart
 	}
 	if bound == HighWatermark && epochOf == nil {
 		admintag.CopyTag.Set(&request.UnknownTags, nil)
 	}
 	for _, place := range slices.SortedFunc(slices.Values(places), Place.Compare) {
-		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != place.Topic {
-			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: place.Topic})
-		}
-		asked := kmsg.NewListOffsetsRequestTopicPartition()
-		if asked.Partition, asked.Timestamp = place.Partition, latest; bound == LogStart {
-			asked.Timestamp = earliest
-		}
-		if epochOf != nil {
+		if asked := requests.AddListed(request, place.Topic, place.Partition, timestamp); epochOf != nil {
 			asked.CurrentLeaderEpoch = epochOf(place)
 		}
-		topic := &request.Topics[len(request.Topics)-1]
-		topic.Partitions = append(topic.Partitions, asked)
 	}
 	return request
 }
@@ -96,15 +90,12 @@ func (o Offsets) Add(places []Place, response *kmsg.ListOffsetsResponse, err err
 		}
 		return
 	}
-	for _, topic := range response.Topics {
-		for i := range topic.Partitions {
-			p := &topic.Partitions[i]
-			offset := Offset{At: protocol.Offset(p.Offset), Err: kafkaclient.ErrorOf(p.ErrorCode, nil)}
-			if admintag.CopyTag.Read(&p.UnknownTags, &offset.Copy); offset.Err == nil && offset.At < 0 {
-				offset.Err = errNotInResponse
-			}
-			o[Place{topic.Topic, p.Partition}] = offset
+	for topic, p := range requests.Listed(response) {
+		offset := Offset{At: protocol.Offset(p.Offset), Err: kafkaclient.ErrorOf(p.ErrorCode, nil)}
+		if admintag.CopyTag.Read(&p.UnknownTags, &offset.Copy); offset.Err == nil && offset.At < 0 {
+			offset.Err = errNotInResponse
 		}
+		o[Place{topic, p.Partition}] = offset
 	}
 }
 

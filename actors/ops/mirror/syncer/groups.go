@@ -215,21 +215,6 @@ func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
 	})
 }
 
-func addCommit(commit *kmsg.OffsetCommitRequest, shares *kmsg.AlterShareGroupOffsetsRequest, place site.Place,
-	wanted site.Committed,
-) {
-	if n := len(commit.Topics); n == 0 || commit.Topics[n-1].Topic != place.Topic {
-		commit.Topics = append(commit.Topics, kmsg.OffsetCommitRequestTopic{Topic: place.Topic})
-		shares.Topics = append(shares.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: place.Topic})
-	}
-	last, p := len(commit.Topics)-1, kmsg.NewOffsetCommitRequestTopicPartition()
-	p.Partition, p.Offset = place.Partition, wanted.Offset
-	p.LeaderEpoch, p.Metadata = wanted.Epoch, &wanted.Metadata
-	commit.Topics[last].Partitions = append(commit.Topics[last].Partitions, p)
-	shares.Topics[last].Partitions = append(shares.Topics[last].Partitions,
-		kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: place.Partition, StartOffset: wanted.Offset})
-}
-
 func deletionOf(change groupChange) *kmsg.OffsetDeleteRequest {
 	request := &kmsg.OffsetDeleteRequest{Group: change.name}
 	for _, place := range change.remove {

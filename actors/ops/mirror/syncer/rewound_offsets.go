@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/request/cuts"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -185,18 +186,21 @@ func sendChange(local site.Local, change groupChange) steps.Step {
 	commit, shares := kmsg.NewPtrOffsetCommitRequest(), &kmsg.AlterShareGroupOffsetsRequest{GroupID: change.name}
 	commit.Version, commit.Group = offsetCommitVersion, change.name
 	for place, wanted := range kit.InOrderOf(change.commit, site.Place.Compare) {
-		addCommit(commit, shares, place, wanted)
+		topic := requests.Topic{Name: place.Topic}
+		added := requests.AddCommit(commit, topic, place.Partition, wanted.Offset, &wanted.Metadata)
+		added.LeaderEpoch = wanted.Epoch
+		requests.AddShareStart(shares, place.Topic, place.Partition, wanted.Offset)
 	}
-	var requests []kmsg.Request
+	var changes []kmsg.Request
 	if len(commit.Topics) > 0 && change.share {
-		requests = append(requests, shares)
+		changes = append(changes, shares)
 	} else if len(commit.Topics) > 0 {
-		requests = append(requests, commit)
+		changes = append(changes, commit)
 	}
 	if len(change.remove) > 0 {
-		requests = append(requests, deletionOf(change))
+		changes = append(changes, deletionOf(change))
 	}
-	return steps.Each(requests, 1, func(c *kit.Context, request kmsg.Request, done steps.Done) {
+	return steps.Each(changes, 1, func(c *kit.Context, request kmsg.Request, done steps.Done) {
 		local.AskCoordinator(c, change.name, request, func(c *kit.Context, response kmsg.Response, err error) {
 			if err = cmp.Or(err, errorIn(response)); err != nil && !isInUse(err) {
 				done(c, fmt.Errorf("group %s in this cluster: %w", change.name, err))

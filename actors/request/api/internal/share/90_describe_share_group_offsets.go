@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -171,32 +172,22 @@ type leaderRequests struct {
 	ends  *kmsg.ListOffsetsRequest
 }
 
-// listOffsetsVersion is the version of ListOffsets that is sent to leaders. The timestamp latestTimestamp
-// asks for the end offset.
-const (
-	listOffsetsVersion = 8
-	latestTimestamp    = -1
-)
+// listOffsetsVersion is the version of ListOffsets that is sent to leaders.
+const listOffsetsVersion = 8
 
 func newLeaderRequests(group string) *leaderRequests {
-	l := &leaderRequests{kmsg.NewPtrReadShareGroupStateSummaryRequest(), kmsg.NewPtrListOffsetsRequest()}
-	l.state.Version, l.state.GroupID, l.ends.Version = 1, group, listOffsetsVersion
-	return l
+	ends := requests.ListOffsets(requests.ReadUncommitted)
+	ends.Version = listOffsetsVersion
+	return &leaderRequests{&kmsg.ReadShareGroupStateSummaryRequest{Version: 1, GroupID: group}, ends}
 }
 
 func (l *leaderRequests) add(topic *image.Topic, index int32) {
-	if n := len(l.ends.Topics); n == 0 || l.ends.Topics[n-1].Topic != topic.Name {
-		state, ends := kmsg.NewReadShareGroupStateSummaryRequestTopic(), kmsg.NewListOffsetsRequestTopic()
-		state.TopicID, ends.Topic = topic.ID, topic.Name
-		l.state.Topics, l.ends.Topics = append(l.state.Topics, state), append(l.ends.Topics, ends)
+	if requests.AddListed(l.ends, topic.Name, index, requests.LogEnd); len(l.state.Topics) < len(l.ends.Topics) {
+		l.state.Topics = append(l.state.Topics, kmsg.ReadShareGroupStateSummaryRequestTopic{TopicID: topic.ID})
 	}
-	last := len(l.ends.Topics) - 1
-	state := kmsg.NewReadShareGroupStateSummaryRequestTopicPartition()
-	state.Partition, state.LeaderEpoch = index, -1
-	end := kmsg.NewListOffsetsRequestTopicPartition()
-	end.Partition, end.Timestamp = index, latestTimestamp
-	l.state.Topics[last].Partitions = append(l.state.Topics[last].Partitions, state)
-	l.ends.Topics[last].Partitions = append(l.ends.Topics[last].Partitions, end)
+	last := &l.state.Topics[len(l.state.Topics)-1]
+	last.Partitions = append(last.Partitions,
+		kmsg.ReadShareGroupStateSummaryRequestTopicPartition{Partition: index, LeaderEpoch: -1})
 }
 
 // Response implements call.Task.
