@@ -2,7 +2,7 @@ package protocol
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// transactionSchemas are the schemas of the requests about transactions.
+// transactionSchemas maps API keys to wire layouts: first flexible version, fields, known tagged fields.
 var transactionSchemas = map[int16]*schema{
 	int16(kmsg.AddPartitionsToTxn): {3, []field{
 		listOf[kmsg.AddPartitionsToTxnRequestTransaction](

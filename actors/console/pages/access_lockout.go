@@ -14,16 +14,16 @@ import (
 type adminAccess struct {
 	request.Access
 	rules     acl.Set
-	passwords []string // names of the users who have one
+	passwords []string // The names of users with a password.
 }
 
-// may reports whether a client that has logged in can change access.
+// may reports whether an authenticated client has ALTER on the cluster.
 func (k *adminAccess) may(who acl.Question) bool {
 	who.Operation = acl.Alter
 	return k.Decide(k.rules, who, acl.Cluster).Allowed
 }
 
-// anybody reports whether a user with a password can change access, by rights that hold for every host.
+// anybody reports whether some user with a password has ALTER on the cluster from every host.
 func (k *adminAccess) anybody() bool {
 	return slices.ContainsFunc(k.passwords, func(name string) bool {
 		return k.may(acl.Question{Principal: acl.UserPrefix + name})
@@ -31,7 +31,7 @@ func (k *adminAccess) anybody() bool {
 }
 
 // lockoutWarnings returns a warning if a change locks out the user who makes it, and one if it locks out all
-// users with a password. A user without a password has used single sign-on, and needs none afterwards either.
+// users with a password. A user of single sign-on has no password, so only ACLs can lock that user out.
 func lockoutWarnings(before, after *adminAccess, self acl.Question) []string {
 	var warnings []string
 	name := strings.TrimPrefix(self.Principal, acl.UserPrefix)
@@ -46,11 +46,11 @@ func lockoutWarnings(before, after *adminAccess, self acl.Question) []string {
 	return warnings
 }
 
-// checkLockout returns the lockout warnings for a change that results in the ACLs rules and deletes the user
-// gone, if any.
+// checkLockout returns the lockout warnings for a change. rules are the ACLs after the change, and gone
+// is the deleted user, or "".
 func (v *pageRequest) checkLockout(rules acl.Set, gone string) []string {
 	if v.host.IsOpen() {
-		return nil // nobody logs in, and so nobody is shut out
+		return nil // Without logins, nobody can be locked out.
 	}
 	env := v.host.Env
 	before := &adminAccess{Access: *env.Access(), rules: env.Image().ACLs()}
@@ -60,7 +60,7 @@ func (v *pageRequest) checkLockout(rules acl.Set, gone string) []string {
 	after := &adminAccess{Access: before.Access, rules: rules, passwords: slices.Clone(before.passwords)}
 	after.passwords = slices.DeleteFunc(after.passwords, func(name string) bool { return name == gone })
 	before.passwords = append(before.passwords, v.host.ListenerUsers...)
-	after.passwords = append(after.passwords, v.host.ListenerUsers...) // No deletion removes them.
+	after.passwords = append(after.passwords, v.host.ListenerUsers...) // They cannot be deleted.
 	self := acl.Question{Principal: v.who.Principal, Host: identityOf(v.who).host, Groups: v.who.Groups}
 	return lockoutWarnings(before, after, self)
 }
@@ -72,7 +72,7 @@ func (p *plan) warn(warnings []string) {
 	}
 }
 
-// listRules shows what is allowed or denied line by line.
+// listRules fills the plan's table with the given ACLs.
 func (p *plan) listRules(rules []access.Rule) {
 	p.Head, p.Texts = []string{"May", "On", "From"}, 3
 	for _, line := range access.Lines(rules) {

@@ -29,15 +29,15 @@ type Part struct {
 	Partition int32 `json:"partition"`
 	From      int64 `json:"from"`
 	Until     int64 `json:"until"`
-	Hits      []Hit `json:"hits,omitempty"`    // in a response, in the order of the search
-	Problem   int16 `json:"problem,omitempty"` // in a response: Kafka's code if the range could not be read
+	Hits      []Hit `json:"hits,omitempty"`    // The matches in a response, in search order.
+	Problem   int16 `json:"problem,omitempty"` // Kafka's error code if reading the range failed.
 
 	// Unevaluated counts, in a response, the records for which Query.Where has failed. It covers exactly the
 	// offsets by which the range has shrunk, so the counts of all steps add up.
 	Unevaluated int64 `json:"unevaluated,omitempty"`
 
-	width   int64 // of the next window, when the newest come first
-	drained bool  // there is nothing more at the moment
+	width   int64 // The number of offsets in the next backward scan.
+	drained bool  // This step can fetch no more records.
 }
 
 // Found is the reply to a Query. If Err is nil, Parts has the query's ranges, reduced to what remains to be
@@ -69,19 +69,19 @@ type Undecoded struct {
 	Problem   string `json:"problem"`
 }
 
-// IsReply implements kit.Reply: a browser may have gone.
+// IsReply implements kit.Reply: the caller may have gone.
 func (Found) IsReply() {}
 
 // Hit is a record that matches the filter.
 type Hit struct {
 	Partition int32    `json:"partition"`
 	Offset    int64    `json:"offset"`
-	Time      int64    `json:"time"` // milliseconds since 1970
+	Time      int64    `json:"time"` // In Unix milliseconds.
 	Key       Bytes    `json:"key"`
 	Value     Bytes    `json:"value"`
 	Headers   []Header `json:"headers,omitempty"`
-	Short     bool     `json:"short,omitempty"` // there are more headers
-	Cells     []Cell   `json:"cells,omitempty"` // one for each of Query.Columns
+	Short     bool     `json:"short,omitempty"` // Some headers were omitted.
+	Cells     []Cell   `json:"cells,omitempty"` // The results of Query.Columns.
 
 	// Unevaluated is what Part.Unevaluated was when the search reached this record.
 	Unevaluated int64 `json:"unevaluated,omitempty"`
@@ -102,7 +102,7 @@ type Header struct {
 // Bytes is a key or a value that may have been truncated. Data is nil for null.
 type Bytes struct {
 	Data []byte `json:"data"`
-	Size int    `json:"size"` // of the whole
+	Size int    `json:"size"` // The length before truncation.
 
 	// Decoded is set if the node decodes, and Data has a schema but is truncated or needs a record header.
 	Decoded *Decoded `json:"decoded,omitempty"`
@@ -119,7 +119,7 @@ type Decoded struct {
 // Whole reports whether Data is complete.
 func (b Bytes) Whole() bool { return len(b.Data) == b.Size }
 
-// stepped says that the step is over.
+// stepped carries the result of a search step to the actor.
 type stepped struct{ found Found }
 
 // IsReply implements kit.Reply: the actor may have been stopped meanwhile.
