@@ -20,8 +20,8 @@ func (w *WAL) writeInPlace(write func() error, urgent bool) error {
 		if err == nil {
 			return nil
 		}
-		if !vfs.IsNoSpace(err) || w.failed != nil {
-			return w.fail(err)
+		if !vfs.IsNoSpace(err) || w.dir.failed != nil {
+			return w.dir.fail(err)
 		}
 		if !urgent || len(w.spares) < 2 {
 			return fmt.Errorf("%w: %w", ErrNoSpace, err)
@@ -29,8 +29,8 @@ func (w *WAL) writeInPlace(write func() error, urgent bool) error {
 		if err := w.trim(len(w.spares) - 1); err != nil {
 			return err
 		}
-		if err := w.names.Sync(); err != nil { // the space is free when the removal is on disk
-			return w.fail(fmt.Errorf("sync %s: %w", w.dir, err))
+		if err := w.dir.syncNames(); err != nil { // the space is free when the removal is on disk
+			return err
 		}
 	}
 }
@@ -41,11 +41,11 @@ func (w *WAL) checkFreeSpace() error {
 	if !w.copyOnWrite {
 		return nil
 	}
-	space, err := w.fsys.Free(w.dir)
+	space, err := w.dir.fsys.Free(w.dir.path)
 	if err != nil || space.Free >= 2*max(w.usual, w.options.FileBytes) {
 		return nil // a disk that cannot say is found out when it is written to
 	}
-	return fmt.Errorf("%w: each write takes new space, and %s has only %d bytes", ErrNoSpace, w.dir, space.Free)
+	return fmt.Errorf("%w: each write takes new space, and %s has only %d bytes", ErrNoSpace, w.dir.path, space.Free)
 }
 
 // Rewriting tells how the file system overwrites the files of the log: whether the reserve for a full disk
@@ -56,7 +56,7 @@ func (w *WAL) Rewriting() vfs.Rewriting { return vfs.RewritingOf(w.current.handl
 // is space for those.
 func (w *WAL) dropCopyOnWriteSpares() error {
 	for len(w.spares) > 0 && vfs.RewritingOf(w.spares[0].handle) == vfs.Copied {
-		space, err := w.fsys.Free(w.dir)
+		space, err := w.dir.fsys.Free(w.dir.path)
 		if err != nil || space.Free < 2*int64(w.options.Spares)*w.usual {
 			return nil // they are better than none
 		}

@@ -14,22 +14,22 @@ func (w *WAL) Downgrade() error {
 	if err := w.Sync(); err != nil {
 		return err
 	}
-	logs, _, err := w.list()
+	logs, _, err := w.dir.list()
 	if err != nil {
 		return err
 	}
 	for _, sequence := range logs {
 		if k := w.options.Keeper; w.files[uint32(sequence)] == nil || k != nil && k.Needs(uint32(sequence)) {
-			return fmt.Errorf("%s may still hold the only copy of some batches", w.logPath(sequence))
+			return fmt.Errorf("%s may still hold the only copy of some batches", w.dir.logPath(sequence))
 		}
 		for _, damage := range w.skipped {
-			if damage.File == w.logPath(sequence) {
+			if damage.File == w.dir.logPath(sequence) {
 				return damage // an older program cannot skip it
 			}
 		}
 	}
-	if err := w.names.Sync(); err != nil { // No kept file may come back.
-		return w.fail(fmt.Errorf("sync %s: %w", w.dir, err))
+	if err := w.dir.syncNames(); err != nil { // No kept file may come back.
+		return err
 	}
 	for _, sequence := range logs {
 		f := w.files[uint32(sequence)]
@@ -38,7 +38,7 @@ func (w *WAL) Downgrade() error {
 			err = f.handle.Sync()
 		}
 		if err != nil {
-			return w.fail(fmt.Errorf("write the header of %s: %w", f.path, err))
+			return w.dir.fail(fmt.Errorf("write the header of %s: %w", f.path, err))
 		}
 	}
 	return nil

@@ -28,21 +28,20 @@ func (e *MissingError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Rea
 
 // checkNames refuses a log whose newest file is missing. It only reads: if a volume is not mounted, nothing
 // is changed.
-func (w *WAL) checkNames() error {
-	least := w.options.MinPosition
+func (d *directory) checkNames(least DurablePosition) error {
 	if least.File == 0 {
 		return nil
 	}
-	logs, spares, err := w.list()
+	logs, spares, err := d.list()
 	switch {
 	case vfs.IsNotExist(err):
-		return &MissingError{Dir: w.dir, Reason: "is missing, though it was there before", Absent: true}
+		return &MissingError{Dir: d.path, Reason: "is missing, though it was there before", Absent: true}
 	case err != nil:
 		return err
 	case len(logs) == 0:
-		return &MissingError{Dir: w.dir, Reason: "contains no log, though it did before", Absent: len(spares) == 0}
+		return &MissingError{Dir: d.path, Reason: "contains no log, though it did before", Absent: len(spares) == 0}
 	case logs[len(logs)-1] < least.File:
-		return w.missing("ends with file %d, though there was a file %d", logs[len(logs)-1], least.File)
+		return d.missing("ends with file %d, though there was a file %d", logs[len(logs)-1], least.File)
 	}
 	return nil
 }
@@ -54,10 +53,10 @@ func (w *WAL) checkIdentity(newest *file) error {
 	least, none := w.options.MinPosition, [ownerSize]byte{}
 	if owner := w.options.Owner; owner != none && newest.owner != owner &&
 		(newest.owner != none || least.File == 0) {
-		return &MissingError{Dir: w.dir, Reason: "holds the log of another data directory", Foreign: true}
+		return &MissingError{Dir: w.dir.path, Reason: "holds the log of another data directory", Foreign: true}
 	}
 	if newest.sequence == least.File && least.Incarnation != 0 && newest.incarnation != least.Incarnation {
-		return w.missing("holds another file %d than it did before", least.File)
+		return w.dir.missing("holds another file %d than it did before", least.File)
 	}
 	return nil
 }
@@ -65,13 +64,13 @@ func (w *WAL) checkIdentity(newest *file) error {
 // checkFrames refuses an earlier copy of the newest file.
 func (w *WAL) checkFrames() error {
 	if least := w.options.MinPosition; w.frame < least.Frame {
-		return w.missing("ends at frame %d, though frame %d was durable", w.frame, least.Frame)
+		return w.dir.missing("ends at frame %d, though frame %d was durable", w.frame, least.Frame)
 	}
 	return nil
 }
 
-func (w *WAL) missing(format string, values ...any) error {
-	return &MissingError{Dir: w.dir, Reason: fmt.Sprintf(format, values...)}
+func (d *directory) missing(format string, values ...any) error {
+	return &MissingError{Dir: d.path, Reason: fmt.Sprintf(format, values...)}
 }
 
 // recordPosition passes the durable position to the owner, before anything relies on it.
@@ -82,7 +81,7 @@ func (w *WAL) recordPosition() error {
 	}
 	position := DurablePosition{File: w.current.sequence, Incarnation: w.current.incarnation, Frame: w.durable}
 	if err := w.options.RecordPosition(position); err != nil {
-		return w.fail(fmt.Errorf("record how far the log is durable: %w", err))
+		return w.dir.fail(fmt.Errorf("record how far the log is durable: %w", err))
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func (w *WAL) writeVectors(vectors [][]byte) error {
 		}
 		from, to := at&^(pageSize-1), (at+size)&^(pageSize-1)
 		if err := f.handle.WriteBack(from, to-from); err != nil {
-			return w.fail(err) // the next fsync need not report the loss again
+			return w.dir.fail(err) // the next fsync need not report the loss again
 		}
 		vectors, at = vectors[n:], at+size
 	}

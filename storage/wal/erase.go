@@ -42,8 +42,8 @@ func (w *WAL) BeginErasure() {
 // Erase does the next step of the erasure, and reports whether nothing is stale any more. With move, it
 // copies the live entries of stale files to the current file. Only [ErrFailed] forbids another attempt.
 func (w *WAL) Erase(move bool) (done bool, err error) {
-	if w.failed != nil {
-		return false, w.failed
+	if w.dir.failed != nil {
+		return false, w.dir.failed
 	}
 	i := slices.IndexFunc(w.spares, func(s spare) bool { return w.stale[s.handle] })
 	if i >= 0 && !planted.ReuseUnwipedSpares {
@@ -88,7 +88,7 @@ func (w *WAL) repeatHead() error {
 // overwritten instead.
 func (w *WAL) wipe(i int) error {
 	s := w.spares[i]
-	if space, err := w.fsys.Free(w.dir); err == nil && space.Free >= regrowFiles*w.usual && w.ready() > 1 {
+	if space, err := w.dir.fsys.Free(w.dir.path); err == nil && space.Free >= regrowFiles*w.usual && w.ready() > 1 {
 		w.spares = slices.Delete(w.spares, i, i+1)
 		if err := w.discard(s); err != nil {
 			return err
@@ -102,8 +102,8 @@ func (w *WAL) wipe(i int) error {
 	if err != nil {
 		return fmt.Errorf("overwrite %s: %w", s.path, err)
 	}
-	if err := s.handle.Sync(); err != nil {
-		return w.fail(fmt.Errorf("sync %s: %w", s.path, err))
+	if err := w.dir.checkSync(s.path, s.handle.Sync()); err != nil {
+		return err
 	}
 	delete(w.stale, s.handle)
 	return nil
@@ -117,7 +117,7 @@ func (w *WAL) leaveStaleFiles() error {
 		}
 		return err
 	}
-	return fmt.Errorf("%w: start another file in %s", ErrNoSpace, w.dir)
+	return fmt.Errorf("%w: start another file in %s", ErrNoSpace, w.dir.path)
 }
 
 // moveEntries moves the entries of one group that has any in the files up to a sequence. A power failure
@@ -125,7 +125,7 @@ func (w *WAL) leaveStaleFiles() error {
 func (w *WAL) moveEntries(through uint64) error {
 	err := ErrPinned // A Loader may pin a file too.
 	for _, id := range w.pinsUpTo(through) {
-		if err = w.moveGroup(w.groups[id]); err == nil || w.failed != nil {
+		if err = w.moveGroup(w.groups[id]); err == nil || w.dir.failed != nil {
 			break
 		}
 	}

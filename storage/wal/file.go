@@ -2,7 +2,6 @@ package wal
 
 import (
 	"fmt"
-	"path"
 	"strconv"
 	"strings"
 
@@ -49,24 +48,6 @@ func parseName(name, suffix string) (uint64, bool) {
 	}
 	sequence, err := strconv.ParseUint(digits, 10, 32)
 	return sequence, err == nil && fileName(sequence, suffix) == name
-}
-
-func (w *WAL) logPath(sequence uint64) string { return path.Join(w.dir, fileName(sequence, logSuffix)) }
-
-// list returns the sequences of the log files and of the spare files, ascending. Other names are not ours.
-func (w *WAL) list() (logs, spares []uint64, err error) {
-	names, err := w.fsys.List(w.dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, name := range names {
-		if sequence, ok := parseName(name, logSuffix); ok {
-			logs = append(logs, sequence)
-		} else if sequence, ok := parseName(name, spareSuffix); ok {
-			spares = append(spares, sequence)
-		}
-	}
-	return logs, spares, nil
 }
 
 // readHeader takes the identity of the file from its header. Any incarnation is welcome if want is 0. It

@@ -98,7 +98,7 @@ func checkReplay(t *testing.T, data []byte) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	again, err := Open(w.fsys, "/wal", fuzzOptions())
+	again, err := Open(w.dir.fsys, "/wal", fuzzOptions())
 	if err != nil {
 		t.Fatalf("open again: %v", err)
 	}

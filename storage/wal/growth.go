@@ -21,7 +21,7 @@ func (w *WAL) resumeGrowth() error {
 		names = append(names, s.path)
 	}
 	for _, name := range names {
-		info, err := w.fsys.Stat(name)
+		info, err := w.dir.fsys.Stat(name)
 		if err != nil {
 			return fmt.Errorf("read the size of %s: %w", name, err)
 		}
@@ -50,7 +50,7 @@ func (w *WAL) maybeGrow() error {
 			return err // Stopping here keeps the largest spares first.
 		}
 		if err := s.handle.Sync(); err != nil && !vfs.IsNoSpace(err) {
-			return w.fail(fmt.Errorf("sync %s: %w", s.path, err))
+			return w.dir.checkSync(s.path, err)
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package wal
 
 import (
 	"math"
-	"path"
 	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -15,25 +14,25 @@ func inHead(kind uint8) bool { return kind == kindLiveFile || kind == kindState 
 
 // identify stands in for the damaged header of a file. known is its incarnation according to a newer head, or
 // 0. The incarnation stays 0 if nothing shows it.
-func (w *WAL) identify(f *file, known uint64) (err error) {
-	if recorded := w.options.MinPosition; known == 0 && recorded.File == f.sequence {
+func (d *directory) identify(f *file, known uint64, o Options) (err error) {
+	if recorded := o.MinPosition; known == 0 && recorded.File == f.sequence {
 		known = recorded.Incarnation
 	}
 	if known == 0 {
-		known, err = w.latestIncarnation(f)
+		known, err = d.latestIncarnation(f)
 	}
-	f.incarnation, f.seed, f.owner, f.version = known, seedOf(known), w.options.Owner, fileVersion
+	f.incarnation, f.seed, f.owner, f.version = known, seedOf(known), o.Owner, fileVersion
 	return err
 }
 
 // latestIncarnation returns the incarnation of the head, or else that of the frame with the highest number. A
 // frame that is older than the previous file is left over from an earlier use of this one.
-func (w *WAL) latestIncarnation(f *file) (uint64, error) {
+func (d *directory) latestIncarnation(f *file) (uint64, error) {
 	walk, err := newWalker(f)
 	if err != nil {
 		return 0, err
 	}
-	previous, err := w.predecessorOf(f.sequence)
+	previous, err := d.predecessorOf(f.sequence)
 	latest := frameHeader{sequence: previous.frame}
 	for at := int64(headPosition); err == nil && at < walk.size; at += alignment {
 		var b []byte
@@ -56,17 +55,17 @@ type predecessor struct {
 }
 
 // predecessorOf returns the newest log file or spare that was written before the given file.
-func (w *WAL) predecessorOf(sequence uint64) (best predecessor, err error) {
-	logs, spares, err := w.list()
+func (d *directory) predecessorOf(sequence uint64) (best predecessor, err error) {
+	logs, spares, err := d.list()
 	if vfs.IsNotExist(err) {
 		return best, nil
 	}
 	if i, _ := slices.BinarySearch(logs, sequence); i > 0 {
-		best = w.describeFile(w.logPath(logs[i-1]))
+		best = describeFile(d.fsys, d.logPath(logs[i-1]))
 		best.sequence = logs[i-1]
 	}
 	for _, number := range spares {
-		spare := w.describeFile(path.Join(w.dir, fileName(number, spareSuffix)))
+		spare := describeFile(d.fsys, d.sparePath(number))
 		if spare.sequence > best.sequence && spare.sequence < sequence {
 			best = spare
 		}
@@ -75,12 +74,12 @@ func (w *WAL) predecessorOf(sequence uint64) (best predecessor, err error) {
 }
 
 // OwnerOf returns the Options.Owner with which a file was written, or zero if that cannot be read.
-func OwnerOf(fsys vfs.FS, name string) [16]byte { return (&WAL{fsys: fsys}).describeFile(name).owner }
+func OwnerOf(fsys vfs.FS, name string) [16]byte { return describeFile(fsys, name).owner }
 
 // describeFile returns what can be read of the start of a file.
-func (w *WAL) describeFile(name string) predecessor {
+func describeFile(fsys vfs.FS, name string) predecessor {
 	var b [headPosition + frameHeaderSize]byte
-	if handle, err := w.fsys.Open(name); err == nil {
+	if handle, err := fsys.Open(name); err == nil {
 		_, _ = handle.ReadAt(b[:], 0) // The checksums also detect a failed read.
 		_ = handle.Close()            // only read from
 	}
@@ -124,7 +123,7 @@ func (r *recovery) rebuildHead(walk *walker) (position int64, frame uint64, err 
 // inherit takes over the state at the end of the previous file, and returns the number of the next frame.
 func (r *recovery) inherit() (frame uint64, err error) {
 	w := r.wal
-	previous, err := w.predecessorOf(r.newest.sequence)
+	previous, err := w.dir.predecessorOf(r.newest.sequence)
 	if err != nil {
 		return 0, err
 	}
@@ -137,7 +136,7 @@ func (r *recovery) inherit() (frame uint64, err error) {
 	if previous.sequence == 0 {
 		return 1, nil
 	}
-	earlier := newRecovery(newWAL(w.fsys, w.dir, Options{FileBytes: w.options.FileBytes}), true)
+	earlier := newRecovery(newWAL(w.dir.fsys, w.dir.path, Options{FileBytes: w.options.FileBytes}), true)
 	defer earlier.wal.closeFiles()
 	if err := earlier.run(previous.sequence, previous.name); err != nil {
 		return 0, err

@@ -78,13 +78,13 @@ func Inspect(fsys vfs.FS, dir string, o Options) (*Inspection, error) {
 	w := newWAL(fsys, dir, o)
 	defer w.closeFiles()
 	r := newRecovery(w, true)
-	r.refuse(w.checkNames())
-	logs, _, err := w.list()
+	r.refuse(w.dir.checkNames(w.options.MinPosition))
+	logs, _, err := w.dir.list()
 	if err != nil && !vfs.IsNotExist(err) {
 		return nil, err
 	}
 	if newest := w.newestSequence(logs); newest > 0 {
-		if err := r.run(newest, w.logPath(newest)); err != nil {
+		if err := r.run(newest, w.dir.logPath(newest)); err != nil {
 			return nil, err
 		}
 	}

@@ -99,14 +99,14 @@ func (w *WAL) handOver(f *file) {
 
 // Reuse makes spares of files that the keeper no longer needs. They will be overwritten.
 func (w *WAL) Reuse(files []uint32) error {
-	if w.failed != nil || len(files) == 0 {
-		return w.failed
+	if w.dir.failed != nil || len(files) == 0 {
+		return w.dir.failed
 	}
 	for _, sequence := range files {
-		name := FilePath(w.dir, sequence)
-		handle, err := w.fsys.OpenReadWrite(name)
+		name := FilePath(w.dir.path, sequence)
+		handle, err := w.dir.fsys.OpenReadWrite(name)
 		if err != nil { // as when descriptors have run out
-			if err := w.fsys.Remove(name); err != nil && !vfs.IsNotExist(err) {
+			if err := w.dir.fsys.Remove(name); err != nil && !vfs.IsNotExist(err) {
 				return fmt.Errorf("remove unneeded file: %w", err)
 			}
 			continue
@@ -115,10 +115,7 @@ func (w *WAL) Reuse(files []uint32) error {
 			return err
 		}
 	}
-	if err := w.names.Sync(); err != nil {
-		return w.fail(fmt.Errorf("sync %s: %w", w.dir, err))
-	}
-	return nil
+	return w.dir.syncNames()
 }
 
 // Release starts a new file if older ones have no live entries, so that these are reused or handed to the

@@ -17,8 +17,8 @@ func (w *WAL) Load(id GroupID) (State, bool, error) {
 	if r == nil {
 		return State{}, false, nil
 	}
-	if w.failed != nil {
-		return State{}, true, w.failed
+	if w.dir.failed != nil {
+		return State{}, true, w.dir.failed
 	}
 	defer r.Close()
 	if _, err := r.Next(math.MaxInt64); err != nil {
@@ -56,7 +56,7 @@ func (w *WAL) readFrom(g *group, from uint64) *Loader {
 	r := &Loader{
 		wal: w, refs: slices.Clone(g.live()[from-g.checkpoint.Index-1:]), next: from,
 		state:           State{Group: g.id, Hard: g.hard, ConfState: g.conf, Checkpoint: g.checkpoint},
-		referenceReader: referenceReader{fsys: w.fsys, root: w.options.Root},
+		referenceReader: referenceReader{fsys: w.dir.fsys, root: w.options.Root},
 	}
 	if len(r.refs) > 0 {
 		r.state.Entries = make([]Entry, 0, len(r.refs))
@@ -69,8 +69,8 @@ func (w *WAL) readFrom(g *group, from uint64) *Loader {
 // whole. After an error the Loader is over.
 func (r *Loader) Next(bytes int64) (read int64, err error) {
 	for read < bytes && !r.Done() {
-		if r.wal.failed != nil {
-			return read, r.wal.failed
+		if r.wal.dir.failed != nil {
+			return read, r.wal.dir.failed
 		}
 		if len(r.fills) > 0 {
 			n, err := r.fill()

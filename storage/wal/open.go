@@ -26,32 +26,33 @@ func Open(fsys vfs.FS, dir string, o Options) (*WAL, error) {
 
 func newWAL(fsys vfs.FS, dir string, o Options) *WAL {
 	return &WAL{
-		fsys: fsys, dir: dir, options: o.withDefaults(dir), groups: map[GroupID]*group{}, files: map[uint32]*file{},
+		dir: directory{fsys: fsys, path: dir}, options: o.withDefaults(dir),
+		groups: map[GroupID]*group{}, files: map[uint32]*file{},
 	}
 }
 
 func (w *WAL) open() error {
-	if err := w.checkNames(); err != nil {
+	if err := w.dir.checkNames(w.options.MinPosition); err != nil {
 		return err
 	}
 	mkdir := vfs.MkdirAllSync
-	if w.options.IsRootDurable && path.Dir(w.dir) == path.Clean(w.options.Root) {
+	if w.options.IsRootDurable && path.Dir(w.dir.path) == path.Clean(w.options.Root) {
 		mkdir = vfs.MkdirSync
 	}
-	if err := mkdir(w.fsys, w.dir); err != nil {
+	if err := mkdir(w.dir.fsys, w.dir.path); err != nil {
 		return err
 	}
 	var err error
-	if w.names, err = w.fsys.OpenDir(w.dir); err != nil {
+	if w.dir.names, err = w.dir.fsys.OpenDir(w.dir.path); err != nil {
 		return err
 	}
 	// A process that died may have renamed files without the names being durable. From here on files are
 	// reused that the newest one does not need, so a power failure after that must not make the newest
 	// disappear.
-	if err := w.names.Sync(); err != nil {
+	if err := w.dir.names.Sync(); err != nil {
 		return err
 	}
-	logs, spares, err := w.list()
+	logs, spares, err := w.dir.list()
 	if err != nil {
 		return err
 	}
@@ -91,7 +92,7 @@ func (w *WAL) open() error {
 // recover replays the newest file and those it needs. It changes nothing.
 func (w *WAL) recover(sequence uint64) error {
 	r := newRecovery(w, false)
-	if err := r.run(sequence, w.logPath(sequence)); err != nil {
+	if err := r.run(sequence, w.dir.logPath(sequence)); err != nil {
 		return err
 	}
 	return r.refusal

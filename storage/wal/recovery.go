@@ -70,9 +70,9 @@ func (r *recovery) run(sequence uint64, name string) error {
 // openFile opens a log file and checks its header. Any incarnation is welcome if want is 0. A file that is
 // missing or is another one has no handle.
 func (r *recovery) openFile(sequence uint64, name string, want uint64) (*file, error) {
-	f, open := &file{path: name, sequence: sequence}, r.wal.fsys.OpenReadWrite
+	f, open := &file{path: name, sequence: sequence}, r.wal.dir.fsys.OpenReadWrite
 	if r.readOnly {
-		open = r.wal.fsys.Open
+		open = r.wal.dir.fsys.Open
 	}
 	handle, err := open(name)
 	if vfs.IsNotExist(err) || errors.Is(err, syscall.EIO) {
@@ -85,7 +85,7 @@ func (r *recovery) openFile(sequence uint64, name string, want uint64) (*file, e
 	intact, err := f.readHeader(want)
 	if err == nil && !intact {
 		r.note(f.corrupt(0, "bad file header"), fileHeaderSize, true)
-		err = r.wal.identify(f, want)
+		err = r.wal.dir.identify(f, want, r.wal.options)
 	}
 	if err != nil {
 		_ = handle.Close() // only read from
@@ -182,7 +182,7 @@ func (r *recovery) makeSlots() {
 // collect reads an older file and fills slots. Overwritten, checkpointed and removed entries need no
 // thought: those that are live at the time of the head are the last ones with their index.
 func (r *recovery) collect(l liveFile) error {
-	f, err := r.openFile(l.sequence, r.wal.logPath(l.sequence), l.incarnation)
+	f, err := r.openFile(l.sequence, r.wal.dir.logPath(l.sequence), l.incarnation)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package wal
 
 import (
 	"fmt"
-	"path"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -61,7 +60,7 @@ func (w *WAL) maybeExtend(bytes int64) (err error) {
 		return nil
 	}
 	if f.capacity, err = grow(f.handle, f.capacity, alignUp(f.end+bytes, pageSize)); err != nil {
-		return w.fail(fmt.Errorf("enlarge %s: %w", f.path, err))
+		return w.dir.fail(fmt.Errorf("enlarge %s: %w", f.path, err))
 	}
 	return nil
 }
@@ -112,38 +111,38 @@ func (w *WAL) dead() int {
 // changes nothing.
 func (w *WAL) allocate() error {
 	name := w.sparePath()
-	handle, err := w.fsys.Create(name)
+	handle, err := w.dir.fsys.Create(name)
 	if err == nil {
 		if err = handle.Preallocate(w.usual); err == nil {
 			err = handle.Sync()
 		}
 		if err == nil {
-			err = w.names.Sync()
+			err = w.dir.names.Sync()
 		}
 		if err == nil {
 			w.keep(spare{handle, name, w.usual})
 			return nil
 		}
-		_ = handle.Close()      // the error worth telling is err
-		_ = w.fsys.Remove(name) // if it stays it is removed as too small by the next Open
+		_ = handle.Close()          // the error worth telling is err
+		_ = w.dir.fsys.Remove(name) // if it stays it is removed as too small by the next Open
 	}
 	if vfs.IsNoSpace(err) {
-		return fmt.Errorf("%w: allocate %d bytes in %s: %w", ErrNoSpace, w.usual, w.dir, err)
+		return fmt.Errorf("%w: allocate %d bytes in %s: %w", ErrNoSpace, w.usual, w.dir.path, err)
 	}
-	return w.fail(fmt.Errorf("allocate %s: %w", name, err))
+	return w.dir.fail(fmt.Errorf("allocate %s: %w", name, err))
 }
 
 func (w *WAL) sparePath() string {
 	w.nextName++
-	return path.Join(w.dir, fileName(w.nextName, spareSuffix))
+	return w.dir.sparePath(w.nextName)
 }
 
 // Maintain does work for future appends that is not urgent: it lets spare files grow, allocates them up to
 // Options.Spares and removes those beyond Options.KeepSpares. Its owner calls it when nobody waits. A full
 // disk is no error here: it shows in Stats, and in Append when it matters.
 func (w *WAL) Maintain() error {
-	if w.failed != nil {
-		return w.failed
+	if w.dir.failed != nil {
+		return w.dir.failed
 	}
 	if err := w.maybeRegrow(); err != nil {
 		return err
@@ -153,8 +152,8 @@ func (w *WAL) Maintain() error {
 	}
 	for w.ready()+w.dead() < w.wantedSpares() && w.checkFreeSpace() == nil {
 		if err := w.allocate(); err != nil {
-			if w.failed != nil {
-				return w.failed
+			if w.dir.failed != nil {
+				return w.dir.failed
 			}
 			break
 		}
@@ -178,8 +177,8 @@ func (w *WAL) trim(keep int) error {
 
 func (w *WAL) discard(s spare) error {
 	_ = s.handle.Close() // nothing in it matters
-	if err := w.fsys.Remove(s.path); err != nil && !vfs.IsNotExist(err) {
-		return w.fail(fmt.Errorf("remove %s: %w", s.path, err))
+	if err := w.dir.fsys.Remove(s.path); err != nil && !vfs.IsNotExist(err) {
+		return w.dir.fail(fmt.Errorf("remove %s: %w", s.path, err))
 	}
 	return nil
 }
@@ -197,7 +196,7 @@ func (w *WAL) recycle() error {
 		if f.wanted {
 			w.handOver(f)
 		} else if f.abandoned {
-			err = w.removeAbandoned(f)
+			err = w.dir.removeAbandoned(f)
 		} else if f.capacity < w.fileBytes && w.ready() >= w.wantedSpares() {
 			err = w.discard(spare{f.handle, f.path, f.capacity})
 		} else {
@@ -214,7 +213,7 @@ func (w *WAL) recycle() error {
 // allocated size may be 0.
 func (w *WAL) toSpare(handle vfs.File, name string, allocated int64) error {
 	to := w.sparePath()
-	err := w.fsys.Rename(name, to)
+	err := w.dir.fsys.Rename(name, to)
 	if vfs.IsNotExist(err) {
 		return w.replaceRemoved(handle)
 	}
@@ -222,7 +221,7 @@ func (w *WAL) toSpare(handle vfs.File, name string, allocated int64) error {
 		allocated, err = w.secure(handle, to)
 	}
 	if err != nil {
-		return w.fail(fmt.Errorf("recycle %s: %w", name, err))
+		return w.dir.fail(fmt.Errorf("recycle %s: %w", name, err))
 	}
 	w.keep(spare{handle, to, allocated})
 	return nil
@@ -232,17 +231,17 @@ func (w *WAL) toSpare(handle vfs.File, name string, allocated int64) error {
 func (w *WAL) replaceRemoved(handle vfs.File) error {
 	_ = handle.Close() // Nothing in it matters.
 	_ = w.allocate()   // All errors but a full disk fail the log.
-	return w.failed
+	return w.dir.failed
 }
 
 // adopt takes over the spares that earlier processes left. How much of them can be used shows later, in
 // secureAll: that depends on the groups, which are not known yet.
 func (w *WAL) adopt(sequences []uint64) error {
 	for _, sequence := range sequences {
-		name := path.Join(w.dir, fileName(sequence, spareSuffix))
+		name := w.dir.sparePath(sequence)
 		w.nextName = max(w.nextName, sequence)
-		handle, err := w.fsys.OpenReadWrite(name)
-		if isUnreadable(err) && w.fsys.Remove(name) == nil {
+		handle, err := w.dir.fsys.OpenReadWrite(name)
+		if isUnreadable(err) && w.dir.fsys.Remove(name) == nil {
 			continue
 		}
 		if err != nil {

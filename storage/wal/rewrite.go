@@ -32,15 +32,15 @@ func Rewrite(fsys vfs.FS, dir string, o Options, states []State) error {
 }
 
 func (w *WAL) rewrite(states []State) error {
-	if err := vfs.MkdirAllSync(w.fsys, w.dir); err != nil {
+	if err := vfs.MkdirAllSync(w.dir.fsys, w.dir.path); err != nil {
 		return err
 	}
-	logs, _, err := w.list()
+	logs, _, err := w.dir.list()
 	if err != nil {
 		return err
 	}
-	f := &file{path: path.Join(w.dir, rewriteName), sequence: w.newestSequence(logs) + 1}
-	previous, err := w.predecessorOf(f.sequence)
+	f := &file{path: path.Join(w.dir.path, rewriteName), sequence: w.newestSequence(logs) + 1}
+	previous, err := w.dir.predecessorOf(f.sequence)
 	if err != nil {
 		return err
 	}
@@ -48,16 +48,16 @@ func (w *WAL) rewrite(states []State) error {
 	f.seed = seedOf(f.incarnation)
 	w.current, w.files[uint32(f.sequence)], w.version = f, f, fileVersion
 	w.frame = max(previous.frame, w.options.MinPosition.Frame) + lostFrames
-	if f.handle, err = w.fsys.Create(f.path); err != nil {
+	if f.handle, err = w.dir.fsys.Create(f.path); err != nil {
 		return err
 	}
 	if err := errors.Join(w.writeStates(states), f.handle.Close()); err != nil {
 		return err
 	}
-	if err := w.fsys.Rename(f.path, w.logPath(f.sequence)); err != nil {
+	if err := w.dir.fsys.Rename(f.path, w.dir.logPath(f.sequence)); err != nil {
 		return err
 	}
-	return w.fsys.SyncDir(w.dir)
+	return w.dir.fsys.SyncDir(w.dir.path)
 }
 
 // writeStates writes and syncs a head, a frame with the entries of each group, and an empty last frame.

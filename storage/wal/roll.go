@@ -2,7 +2,6 @@ package wal
 
 import (
 	"fmt"
-	"path"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -39,14 +38,14 @@ func (w *WAL) start(bytes int64) error {
 	w.copyOnWrite = vfs.RewritingOf(s.handle) == vfs.AlwaysCopied
 	f := &file{handle: s.handle, sequence: w.nextSequence(), capacity: s.size}
 	f.incarnation = w.options.Incarnation()
-	f.path, f.seed = w.logPath(f.sequence), seedOf(f.incarnation)
+	f.path, f.seed = w.dir.logPath(f.sequence), seedOf(f.incarnation)
 	head := w.encodeHead(f, live)
 	if err := w.writeHead(s, head); err != nil {
 		return err
 	}
-	if err := w.publish(s, f); err != nil {
-		if _, missing := w.fsys.Stat(s.path); !vfs.IsNotExist(err) || !vfs.IsNotExist(missing) {
-			return w.fail(err)
+	if err := w.dir.publish(s.path, f.path); err != nil {
+		if _, missing := w.dir.fsys.Stat(s.path); !vfs.IsNotExist(err) || !vfs.IsNotExist(missing) {
+			return w.dir.fail(err)
 		}
 		w.spares = w.spares[1:]
 		if err := w.replaceRemoved(s.handle); err != nil {
@@ -101,18 +100,5 @@ func (w *WAL) writeHead(s spare, head []byte) error {
 	if err := w.writeInPlace(write, true); err != nil {
 		return fmt.Errorf("write head of %s: %w", s.path, err)
 	}
-	if err := s.handle.Sync(); err != nil {
-		return w.fail(fmt.Errorf("sync head of %s: %w", s.path, err))
-	}
-	return nil
-}
-
-func (w *WAL) publish(s spare, f *file) error {
-	if err := w.fsys.Rename(s.path, f.path); err != nil {
-		return fmt.Errorf("name %s: %w", path.Base(f.path), err)
-	}
-	if err := w.names.Sync(); err != nil {
-		return fmt.Errorf("sync %s: %w", w.dir, err)
-	}
-	return nil
+	return w.dir.checkSync("head of "+s.path, s.handle.Sync())
 }

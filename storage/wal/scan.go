@@ -34,7 +34,8 @@ func openKept(fsys vfs.FS, dir string, sequence uint32) (f *file, intact bool, e
 		return nil, false, err
 	}
 	if intact, err = f.readHeader(0); err == nil && !intact {
-		if err = (&WAL{fsys: fsys, dir: dir}).identify(f, 0); err == nil && f.incarnation == 0 {
+		d := directory{fsys: fsys, path: dir}
+		if err = d.identify(f, 0, Options{}); err == nil && f.incarnation == 0 {
 			err = f.corrupt(0, "bad file header")
 		}
 	}

@@ -3,7 +3,6 @@ package wal
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"sync/atomic"
@@ -123,11 +122,11 @@ func (w *WAL) Abandon(sequence uint32) error {
 	for pinned := f.abandoned && f != w.current; pinned && f.live > 0; {
 		pinned = w.moveEntries(f.sequence) == nil // A damaged entry has to wait for its checkpoint.
 	}
-	if w.files[sequence] == nil || w.failed != nil {
-		return w.failed
+	if w.files[sequence] == nil || w.dir.failed != nil {
+		return w.dir.failed
 	}
 	f.abandoned, f.capacity = true, 0
-	if _, missing := w.fsys.Stat(f.path); vfs.IsNotExist(missing) && (f.live > 0 || f.wanted) {
+	if _, missing := w.dir.fsys.Stat(f.path); vfs.IsNotExist(missing) && (f.live > 0 || f.wanted) {
 		err = w.recreate(f)
 	}
 	if f == w.current || f.live == 0 {
@@ -143,7 +142,7 @@ func (w *WAL) recreate(f *file) error {
 		return err
 	}
 	name := w.sparePath()
-	handle, err := w.fsys.Create(name)
+	handle, err := w.dir.fsys.Create(name)
 	if err != nil {
 		return err
 	}
@@ -159,18 +158,15 @@ func (w *WAL) recreate(f *file) error {
 		w.stale[handle] = true
 	}
 	f.handle = handle
-	if err := w.publish(spare{path: name}, f); err != nil {
-		return w.fail(err)
+	if err := w.dir.publish(name, f.path); err != nil {
+		return w.dir.fail(err)
 	}
 	return nil
 }
 
 // removeAbandoned durably removes a file that nothing needs, so that no start has to read it.
-func (w *WAL) removeAbandoned(f *file) error {
+func (d *directory) removeAbandoned(f *file) error {
 	_ = f.handle.Close()      // Nothing in it matters.
-	_ = w.fsys.Remove(f.path) // It may be gone already. Otherwise the next Open retires it.
-	if err := w.names.Sync(); err != nil {
-		return w.fail(fmt.Errorf("sync %s: %w", w.dir, err))
-	}
-	return nil
+	_ = d.fsys.Remove(f.path) // It may be gone already. Otherwise the next Open retires it.
+	return d.syncNames()
 }

@@ -22,8 +22,8 @@ const (
 
 // MakeRoom shrinks the spare files. With all of them present, that frees the space of two files.
 func (w *WAL) MakeRoom() error {
-	if w.failed != nil {
-		return w.failed
+	if w.dir.failed != nil {
+		return w.dir.failed
 	}
 	if err := w.trim(w.wantedSpares()); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (w *WAL) wantedSpares() int {
 func (w *WAL) resumeShrunk() {
 	w.shrunk = w.options.Keeper != nil && len(w.spares) > 0
 	for _, s := range w.spares {
-		info, err := w.fsys.Stat(s.path)
+		info, err := w.dir.fsys.Stat(s.path)
 		w.shrunk = w.shrunk && err == nil && info.Size <= w.fileBytes/2 // secureAll reports the error
 	}
 }
@@ -57,7 +57,7 @@ func (w *WAL) maybeRegrow() error {
 	if !w.shrunk {
 		return nil
 	}
-	if space, err := w.fsys.Free(w.dir); err != nil || space.Free < w.Lacks() {
+	if space, err := w.dir.fsys.Free(w.dir.path); err != nil || space.Free < w.Lacks() {
 		return nil // the janitor reports the error
 	}
 	w.shrunk = false
@@ -75,7 +75,7 @@ func (w *WAL) resizeSpares() (err error) {
 	for _, s := range spares {
 		if err == nil && s.size != w.usual {
 			if s.size, err = w.secure(s.handle, s.path); err != nil {
-				err = w.fail(fmt.Errorf("resize %s: %w", s.path, err))
+				err = w.dir.fail(fmt.Errorf("resize %s: %w", s.path, err))
 			}
 		}
 		w.keep(s)

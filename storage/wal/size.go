@@ -44,7 +44,7 @@ func (w *WAL) enlarge(s *spare, need int64) error {
 		}
 		grown, err := grow(s.handle, s.size, size)
 		if err != nil {
-			return w.fail(fmt.Errorf("enlarge %s: %w", s.path, err))
+			return w.dir.fail(fmt.Errorf("enlarge %s: %w", s.path, err))
 		}
 		s.size = grown
 	}
@@ -87,7 +87,7 @@ func (w *WAL) secure(handle vfs.File, name string) (int64, error) {
 // If there is no space for that it counts as empty. A file without holes is not touched: some file systems
 // require as much free space as the whole file to allocate blocks that are already there.
 func (w *WAL) filled(handle vfs.File, name string) (int64, error) {
-	info, err := w.fsys.Stat(name)
+	info, err := w.dir.fsys.Stat(name)
 	if vfs.IsNotExist(err) { // The file is replaced when it is to be renamed.
 		return handle.Size()
 	}

@@ -1,7 +1,6 @@
 package wal
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -42,7 +41,7 @@ type syncPipeline struct {
 // are running. Sync works in that case too.
 func (w *WAL) BeginSync() *PipelinedSync {
 	last := len(w.syncPipeline.idle) - 1
-	if last < 0 || w.failed != nil {
+	if last < 0 || w.dir.failed != nil {
 		return nil
 	}
 	s := &PipelinedSync{file: w.current, handle: w.syncPipeline.idle[last], frame: w.frame}
@@ -56,7 +55,7 @@ func (w *WAL) BeginSync() *PipelinedSync {
 func (w *WAL) EndSync(s *PipelinedSync) error {
 	i := slices.Index(w.syncPipeline.busy, s)
 	if i < 0 {
-		return w.failed // closed
+		return w.dir.failed // closed
 	}
 	w.syncPipeline.busy = slices.Delete(w.syncPipeline.busy, i, i+1)
 	if s.file == w.current {
@@ -64,11 +63,11 @@ func (w *WAL) EndSync(s *PipelinedSync) error {
 	} else {
 		_ = s.handle.Close() // what matters is synced
 	}
-	if w.failed != nil {
-		return w.failed
+	if w.dir.failed != nil {
+		return w.dir.failed
 	}
 	if s.err != nil {
-		return w.fail(fmt.Errorf("sync %s: %w", s.file.path, s.err))
+		return w.dir.checkSync(s.file.path, s.err)
 	}
 	if s.ran && s.frame > w.durable {
 		w.durable = s.frame
@@ -88,7 +87,7 @@ func (w *WAL) Durable() uint64 { return w.durable }
 func (w *WAL) openPipeline() {
 	w.closeIdle()
 	for range w.options.Syncs {
-		handle, err := w.fsys.OpenReadWrite(w.current.path)
+		handle, err := w.dir.fsys.OpenReadWrite(w.current.path)
 		if err != nil {
 			return
 		}

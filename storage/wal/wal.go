@@ -12,9 +12,7 @@ type WAL struct {
 	skipped []*CorruptError // see Skipped
 	dropped int64           // see Dropped
 
-	fsys    vfs.FS
-	dir     string
-	names   vfs.Dir // dir, open for as long as the log: to sync a name must not take another descriptor
+	dir     directory
 	options Options
 
 	groups      map[GroupID]*group
@@ -33,7 +31,6 @@ type WAL struct {
 	durable  uint64 // sequence of the last frame known to be durable
 	nextName uint64 // sequence for the next spare file's name
 	written  int64  // bytes of frames since Open
-	failed   error  // set once by the first failed write or sync
 
 	stale map[vfs.File]bool // see erase.go
 
@@ -47,8 +44,8 @@ type WAL struct {
 // *[UpdateError] or [ErrNoSpace] and has not taken anything then; after any other error the log has failed.
 // If the sum is more than [MaxAppendBytes] that is an UpdateError too.
 func (w *WAL) Append(updates []Update) error {
-	if w.failed != nil {
-		return w.failed
+	if w.dir.failed != nil {
+		return w.dir.failed
 	}
 	if len(updates) == 0 {
 		return nil
@@ -74,14 +71,14 @@ func (w *WAL) Append(updates []Update) error {
 
 // Sync makes everything appended durable. After an error the log has failed.
 func (w *WAL) Sync() error {
-	if w.failed != nil {
-		return w.failed
+	if w.dir.failed != nil {
+		return w.dir.failed
 	}
 	if w.durable == w.frame {
 		return nil
 	}
-	if err := w.current.handle.Sync(); err != nil {
-		return w.fail(fmt.Errorf("sync %s: %w", w.current.path, err))
+	if err := w.dir.checkSync(w.current.path, w.current.handle.Sync()); err != nil {
+		return err
 	}
 	w.durable = w.frame
 	w.publishDurable()
@@ -98,8 +95,8 @@ func (w *WAL) Close() error {
 		err = w.recordPosition()
 	}
 	w.closeFiles()
-	if w.failed == nil {
-		w.failed = fmt.Errorf("log is closed: %w", ErrFailed)
+	if w.dir.failed == nil {
+		w.dir.failed = fmt.Errorf("log is closed: %w", ErrFailed)
 	}
 	return err
 }
@@ -115,8 +112,8 @@ func (w *WAL) closeFiles() {
 	for _, s := range w.spares {
 		_ = s.handle.Close()
 	}
-	if w.names != nil {
-		_ = w.names.Close()
+	if w.dir.names != nil {
+		_ = w.dir.names.Close()
 	}
 }
 
@@ -128,7 +125,7 @@ func (w *WAL) writeSeal() error {
 	}
 	w.plan.reset()
 	if err := w.writeFrame(nil); err != nil {
-		return w.fail(err)
+		return w.dir.fail(err)
 	}
 	if err := w.Sync(); err != nil {
 		return err
@@ -142,8 +139,8 @@ func (w *WAL) SyncProof() error {
 	if err := w.ProveDurable(); err != nil {
 		return err
 	}
-	if err := w.current.handle.Sync(); err != nil && !vfs.IsNoSpace(err) { // Only the proof can be lost.
-		return w.fail(fmt.Errorf("sync %s: %w", w.current.path, err))
+	if err := w.current.handle.Sync(); !vfs.IsNoSpace(err) { // Only the proof can be lost.
+		return w.dir.checkSync(w.current.path, err)
 	}
 	return nil
 }
@@ -156,8 +153,8 @@ func (w *WAL) SyncProof() error {
 // number begins before it.
 func (w *WAL) ProveDurable() error {
 	f := w.current
-	if w.failed != nil || w.durable < w.frame {
-		return w.failed
+	if w.dir.failed != nil || w.durable < w.frame {
+		return w.dir.failed
 	}
 	if position := alignUp(f.end+1, pageSize); position+pageSize <= f.capacity {
 		page := make([]byte, pageSize)
@@ -166,7 +163,7 @@ func (w *WAL) ProveDurable() error {
 			flags: flagProof, digest: w.digest,
 		}.encode(page)
 		if _, err := f.handle.WriteAt(page, position); err != nil && !vfs.IsNoSpace(err) {
-			return w.fail(fmt.Errorf("write to %s at %d: %w", f.path, position, err))
+			return w.dir.fail(fmt.Errorf("write to %s at %d: %w", f.path, position, err))
 		}
 	}
 	return nil
@@ -175,14 +172,6 @@ func (w *WAL) ProveDurable() error {
 // Groups returns the ids of all groups, ascending.
 func (w *WAL) Groups() []GroupID {
 	return sortedKeys(w.groups)
-}
-
-// fail remembers the first failure; nothing is written after it.
-func (w *WAL) fail(err error) error {
-	if w.failed == nil {
-		w.failed = fmt.Errorf("%w: %w", ErrFailed, err)
-	}
-	return w.failed
 }
 
 // index applies updates that were just written as a frame at position.
