@@ -61,9 +61,9 @@ func digestChange(u *Update, before, after *planned) (change uint64) {
 	return change
 }
 
-// computeDigest returns the digest of all groups.
-func (w *WAL) computeDigest() (sum uint64) {
-	for id, g := range w.groups {
+// digest returns the digest of all groups.
+func (x *entryIndex) digest() (sum uint64) {
+	for id, g := range x.groups {
 		parts := g.hardParts()
 		sum += parts.digest(id, g.last(), true)
 	}

@@ -19,7 +19,7 @@ func (w *WAL) Downgrade() error {
 		return err
 	}
 	for _, sequence := range logs {
-		if k := w.options.Keeper; w.files[uint32(sequence)] == nil || k != nil && k.Needs(uint32(sequence)) {
+		if k := w.options.Keeper; w.index.files[uint32(sequence)] == nil || k != nil && k.Needs(uint32(sequence)) {
 			return fmt.Errorf("%s may still hold the only copy of some batches", w.dir.logPath(sequence))
 		}
 		for _, damage := range w.skipped {
@@ -32,7 +32,7 @@ func (w *WAL) Downgrade() error {
 		return err
 	}
 	for _, sequence := range logs {
-		f := w.files[uint32(sequence)]
+		f := w.index.files[uint32(sequence)]
 		header := fileHeader{versionWithoutKeeper, f.sequence, f.incarnation, w.options.Owner, 0}.encode()
 		if _, err = f.handle.WriteAt(header[:], 0); err == nil {
 			err = f.handle.Sync()

@@ -49,22 +49,22 @@ func (d *directory) checkNames(least DurablePosition) error {
 // checkIdentity rejects the WAL of another data directory, and a newest file that has been replaced by
 // another file of the same name. It runs before the file is replayed. A file without an owner was written by
 // an older version, so it cannot belong to a new directory.
-func (w *WAL) checkIdentity(newest *file) error {
-	least, none := w.options.MinPosition, [ownerSize]byte{}
-	if owner := w.options.Owner; owner != none && newest.owner != owner &&
+func (r *recovery) checkIdentity(newest *file) error {
+	least, none := r.options.MinPosition, [ownerSize]byte{}
+	if owner := r.options.Owner; owner != none && newest.owner != owner &&
 		(newest.owner != none || least.File == 0) {
-		return &MissingError{Dir: w.dir.path, Reason: "holds the log of another data directory", Foreign: true}
+		return &MissingError{Dir: r.dir.path, Reason: "holds the log of another data directory", Foreign: true}
 	}
 	if newest.sequence == least.File && least.Incarnation != 0 && newest.incarnation != least.Incarnation {
-		return w.dir.missing("holds another file %d than it did before", least.File)
+		return r.dir.missing("holds another file %d than it did before", least.File)
 	}
 	return nil
 }
 
 // checkFrames refuses an earlier copy of the newest file.
-func (w *WAL) checkFrames() error {
-	if least := w.options.MinPosition; w.frame < least.Frame {
-		return w.dir.missing("ends at frame %d, though frame %d was durable", w.frame, least.Frame)
+func (r *recovery) checkFrames() error {
+	if least := r.options.MinPosition; r.frame < least.Frame {
+		return r.dir.missing("ends at frame %d, though frame %d was durable", r.frame, least.Frame)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package wal
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
@@ -31,7 +30,7 @@ const maxMoveBytes = 512 << 20
 // BeginErasure makes all present files and spares stale.
 func (w *WAL) BeginErasure() {
 	w.stale = map[vfs.File]bool{}
-	for _, f := range w.files {
+	for _, f := range w.index.files {
 		w.stale[f.handle] = true
 	}
 	for _, s := range w.spares {
@@ -51,7 +50,7 @@ func (w *WAL) Erase(move bool) (done bool, err error) {
 	}
 	var pinned uint64
 	leave := false
-	for _, f := range w.files {
+	for _, f := range w.index.files {
 		switch {
 		case !w.stale[f.handle]:
 		case f.live == 0 || f == w.current:
@@ -124,8 +123,8 @@ func (w *WAL) leaveStaleFiles() error {
 // leaves them in the old place or in both, as in gather.
 func (w *WAL) moveEntries(through uint64) error {
 	err := ErrPinned // A Loader may pin a file too.
-	for _, id := range w.pinsUpTo(through) {
-		if err = w.moveGroup(w.groups[id]); err == nil || w.dir.failed != nil {
+	for _, id := range w.index.pinsUpTo(through) {
+		if err = w.moveGroup(w.index.groups[id]); err == nil || w.dir.failed != nil {
 			break
 		}
 	}
@@ -140,16 +139,15 @@ func (w *WAL) moveGroup(g *group) error {
 	if bytes > maxMoveBytes {
 		return fmt.Errorf("raft group %d has %d bytes without a checkpoint", g.id, bytes)
 	}
-	loader := w.Read(g.id)
-	defer loader.Close()
-	if _, err := loader.Next(math.MaxInt64); err != nil {
+	state, err := w.Read(g.id).all()
+	if err != nil {
 		return err
 	}
 	if mover, is := w.options.Keeper.(Mover); is {
 		mover.BeginMove()
 		defer mover.EndMove()
 	}
-	if err := w.Append([]Update{{Group: g.id, Entries: loader.State().Entries}}); err != nil {
+	if err := w.Append([]Update{{Group: g.id, Entries: state.Entries}}); err != nil {
 		return err
 	}
 	return w.Sync()

@@ -3,7 +3,6 @@ package wal
 import (
 	"cmp"
 	"errors"
-	"math"
 	"slices"
 )
 
@@ -19,13 +18,13 @@ const gatherShare = 4
 // in their old place. Unreadable entries stay where they are: they affect only their group, which gets the
 // error from Load.
 func (w *WAL) gather() error {
-	from, few := w.smallFiles()
+	from, few := w.index.smallFiles(w.fileBytes / gatherShare)
 	if few < 2 {
 		return nil
 	}
 	var updates []Update
-	for _, id := range sortedKeys(w.groups) {
-		if entries := w.entriesIn(w.groups[id], from); len(entries) > 0 {
+	for _, id := range w.index.ids() {
+		if entries := w.entriesIn(w.index.groups[id], from); len(entries) > 0 {
 			updates = append(updates, Update{Group: id, Entries: entries})
 		}
 	}
@@ -35,10 +34,9 @@ func (w *WAL) gather() error {
 	return nil
 }
 
-// smallFiles returns from which sequence on the live files are small in sum, and how many those are.
-func (w *WAL) smallFiles() (from uint64, few int) {
-	space := w.fileBytes / gatherShare
-	for _, f := range slices.Backward(w.liveFiles()) {
+// smallFiles returns from which sequence on the live files fit into space together, and how many those are.
+func (x *entryIndex) smallFiles(space int64) (from uint64, few int) {
+	for _, f := range slices.Backward(x.liveFiles()) {
 		if space -= f.end; space < 0 {
 			break
 		}
@@ -57,10 +55,7 @@ func (w *WAL) entriesIn(g *group, from uint64) []Entry {
 	if first == len(refs) {
 		return nil
 	}
-	r := w.readFrom(g, g.checkpoint.Index+1+uint64(first))
-	defer r.Close()
-	if _, err := r.Next(math.MaxInt64); err != nil {
-		return nil
-	}
-	return r.state.Entries
+	r := w.index.readFrom(&w.dir, w.options.Root, g, g.checkpoint.Index+1+uint64(first))
+	state, _ := r.all() // The group gets the error from Load.
+	return state.Entries
 }

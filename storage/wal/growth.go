@@ -60,11 +60,5 @@ func (w *WAL) maybeGrow() error {
 // may be state that the next head repeats, and a file of the reserve needs space for two heads. The next file
 // also holds as much as all needed files together, so that frequent restarts do not leave many small files.
 func (w *WAL) wantedFileBytes() int64 {
-	var live int64
-	for _, f := range w.files {
-		if f.live > 0 {
-			live += f.end
-		}
-	}
-	return min(max(2*w.current.end, live), w.options.FileBytes)
+	return min(max(2*w.current.end, w.index.liveBytes()), w.options.FileBytes)
 }

@@ -25,7 +25,7 @@ type liveFile struct {
 
 // encodeHead returns the start of a new file: its header and one frame with the state of everything.
 func (w *WAL) encodeHead(f *file, live []*file) []byte {
-	p := w.planHead(live)
+	p := w.index.planHead(live)
 	b := make([]byte, 0, headPosition+p.bytes)
 	header := fileHeader{w.version, f.sequence, f.incarnation, w.options.Owner, f.capacity}.encode()
 	b = append(b, header[:]...)
@@ -51,8 +51,8 @@ func (w *WAL) encodeHead(f *file, live []*file) []byte {
 		add(recordHeader{kind: kindLiveFile, index: l.sequence}, little.AppendUint64(payload, uint64(l.end)))
 	}
 	var scratch []byte
-	for _, id := range w.Groups() {
-		g := w.groups[id]
+	for _, id := range w.index.ids() {
+		g := w.index.groups[id]
 		scratch = appendState(scratch[:0], g)
 		h := recordHeader{kind: kindState, group: id, term: g.checkpoint.Term, index: g.checkpoint.Index}
 		add(h, scratch)
@@ -64,12 +64,12 @@ func (w *WAL) encodeHead(f *file, live []*file) []byte {
 
 // planHead measures the head. It has a plan of its own: the file is started for a frame that is planned
 // already.
-func (w *WAL) planHead(live []*file) plan {
+func (x *entryIndex) planHead(live []*file) plan {
 	p := plan{bytes: frameHeaderSize}
 	for range live {
 		p.record(liveFixed)
 	}
-	for _, g := range w.groups {
+	for _, g := range x.groups {
 		p.record(stateFixed + len(g.conf) + len(g.checkpoint.ConfState) + len(g.checkpoint.Machine))
 	}
 	return p

@@ -122,33 +122,32 @@ func (r *recovery) rebuildHead(walk *walker) (position int64, frame uint64, err 
 
 // inherit takes over the state at the end of the previous file, and returns the number of the next frame.
 func (r *recovery) inherit() (frame uint64, err error) {
-	w := r.wal
-	previous, err := w.dir.predecessorOf(r.newest.sequence)
+	previous, err := r.dir.predecessorOf(r.newest.sequence)
 	if err != nil {
 		return 0, err
 	}
 	if absent := r.newest.sequence - previous.sequence - 1; absent > 0 && absent < math.MaxUint32 {
 		// The files in between were released, so they had checkpoints and votes, but no live entries.
 		r.gaps = append(r.gaps, gap{
-			placeOf(previous.sequence+1, 0), placeOf(r.newest.sequence, 0), w.options.FileBytes,
+			placeOf(previous.sequence+1, 0), placeOf(r.newest.sequence, 0), r.options.FileBytes,
 		})
 	}
 	if previous.sequence == 0 {
 		return 1, nil
 	}
-	earlier := newRecovery(newWAL(w.dir.fsys, w.dir.path, Options{FileBytes: w.options.FileBytes}), true)
-	defer earlier.wal.closeFiles()
+	earlier := newRecovery(r.dir, Options{FileBytes: r.options.FileBytes}, true)
+	defer earlier.index.closeFiles()
 	if err := earlier.run(previous.sequence, previous.name); err != nil {
 		return 0, err
 	}
-	for _, f := range earlier.wal.liveFiles() {
+	for _, f := range earlier.index.liveFiles() {
 		r.older[f.sequence] = liveFile{f.sequence, f.incarnation, f.end}
 	}
-	for id, g := range earlier.wal.groups {
-		w.groups[id], r.last[id] = g, g.last()
+	for id, g := range earlier.index.groups {
+		r.index.groups[id], r.last[id] = g, g.last()
 		g.empty()
 	}
 	r.bases = earlier.bases
 	r.gaps = append(r.gaps, earlier.gaps...)
-	return earlier.wal.frame + 1, nil
+	return earlier.frame + 1, nil
 }

@@ -75,16 +75,15 @@ type Hole struct {
 // Inspect replays the log in dir as far as it can be read, and changes nothing. It feeds Options.Keeper as
 // Open does. Damage is no error; the log of another data directory or of a newer program is.
 func Inspect(fsys vfs.FS, dir string, o Options) (*Inspection, error) {
-	w := newWAL(fsys, dir, o)
-	defer w.closeFiles()
-	r := newRecovery(w, true)
-	r.refuse(w.dir.checkNames(w.options.MinPosition))
-	logs, _, err := w.dir.list()
+	r := newRecovery(&directory{fsys: fsys, path: dir}, o.withDefaults(dir), true)
+	defer r.index.closeFiles()
+	r.refuse(r.dir.checkNames(o.MinPosition))
+	logs, _, err := r.dir.list()
 	if err != nil && !vfs.IsNotExist(err) {
 		return nil, err
 	}
-	if newest := w.newestSequence(logs); newest > 0 {
-		if err := r.run(newest, w.dir.logPath(newest)); err != nil {
+	if newest := newestSequence(logs, o.MinPosition); newest > 0 {
+		if err := r.run(newest, r.dir.logPath(newest)); err != nil {
 			return nil, err
 		}
 	}
@@ -93,19 +92,19 @@ func Inspect(fsys vfs.FS, dir string, o Options) (*Inspection, error) {
 		Refusal: r.refusal, Damage: r.damage, Exact: exact, EndLost: r.endLost, LostBytes: r.lostBytes(),
 	}
 	slices.SortStableFunc(found.Damage, func(a, b Damage) int { return cmp.Compare(a.File, b.File) })
-	for _, id := range w.Groups() {
-		inspected := r.inspectGroup(w.groups[id], exact)
-		found.Groups, w.groups[id].checkpoint = append(found.Groups, inspected), inspected.Checkpoint
+	for _, id := range r.index.ids() {
+		inspected := r.inspectGroup(r.index.groups[id], exact)
+		found.Groups, r.index.groups[id].checkpoint = append(found.Groups, inspected), inspected.Checkpoint
 	}
 	if o.Keeper == nil || err != nil {
 		return found, nil
 	}
-	return found, w.retire(logs)
+	return found, r.index.finishReplay(o.Keeper, logs)
 }
 
 // newestSequence returns the newest file that the log has or should have, or 0.
-func (w *WAL) newestSequence(logs []uint64) uint64 {
-	return slices.Max(append([]uint64{w.options.MinPosition.File}, logs...))
+func newestSequence(logs []uint64, least DurablePosition) uint64 {
+	return slices.Max(append([]uint64{least.File}, logs...))
 }
 
 const (
@@ -135,10 +134,9 @@ func (r *recovery) newWalker(f *file) (*walker, error) {
 // explainDigest adds placeholders for lost entries at the ends of the logs, and reports whether the digest
 // then matches. Such entries are those that have left remains, and any number of further ones of two groups.
 func (r *recovery) explainDigest() bool {
-	w := r.wal
-	if r.digest == 0 || r.digest != w.digest {
+	if r.digest == 0 || r.digest != r.index.digest() {
 		for _, rec := range r.remains {
-			if g := w.groups[rec.group]; g != nil && rec.index == g.last()+1 && rec.term == g.hard.Term {
+			if g := r.index.groups[rec.group]; g != nil && rec.index == g.last()+1 && rec.term == g.hard.Term {
 				r.addPlaceholder(g)
 			}
 		}
@@ -146,15 +144,15 @@ func (r *recovery) explainDigest() bool {
 	if r.digest == 0 || r.endLost || len(r.bases) > 0 {
 		return false
 	}
-	lacking := r.digest - w.computeDigest()
+	lacking := r.digest - r.index.digest()
 	type guess struct {
 		group *group
 		lost  uint64
 	}
-	guesses, ids := map[uint64]guess{0: {}}, w.Groups() // by what they add to the digest
+	guesses, ids := map[uint64]guess{0: {}}, r.index.ids() // by what they add to the digest
 	for lost := range uint64(min(r.lostBytes()/recordHeaderSize, int64(maxGuesses/max(1, len(ids))))) + 1 {
 		for _, id := range ids {
-			g := w.groups[id]
+			g := r.index.groups[id]
 			parts := g.hardParts()
 			change := parts.digest(id, g.last()+lost, false) - parts.digest(id, g.last(), false)
 			if other, found := guesses[lacking-change]; found && other.group != g {
@@ -189,7 +187,7 @@ func (r *recovery) inspectGroup(g *group, exact bool) InspectedGroup {
 		if !intact {
 			continue
 		}
-		if f := r.wal.files[at.file]; f.hasFlipIn(at) {
+		if f := r.index.files[at.file]; f.hasFlipIn(at) {
 			found.Corrected[entry.Index] = f.path
 		}
 		lost := r.lostBetween(place, at.place())
@@ -223,16 +221,16 @@ func (r *recovery) readEntry(id GroupID, index uint64, at ref) (Entry, bool) {
 	if at.position == 0 {
 		return Entry{}, false
 	}
-	loader := r.wal.readFrom(&group{id: id, checkpoint: Checkpoint{Index: index - 1}, refs: []ref{at}}, index)
-	defer loader.Close()
-	if _, err := loader.Next(math.MaxInt64); err != nil {
+	g := &group{id: id, checkpoint: Checkpoint{Index: index - 1}, refs: []ref{at}}
+	state, err := r.index.readFrom(r.dir, r.options.Root, g, index).all()
+	if err != nil {
 		return Entry{}, false
 	}
-	return loader.state.Entries[0], true
+	return state.Entries[0], true
 }
 
 func (r *recovery) hole(id GroupID, first, last uint64, bytes int64) Hole {
-	hole := Hole{First: first, Last: last, Bytes: cmp.Or(bytes, r.lostBytes(), r.wal.options.FileBytes)}
+	hole := Hole{First: first, Last: last, Bytes: cmp.Or(bytes, r.lostBytes(), r.options.FileBytes)}
 	for _, rec := range r.remains {
 		if rec.group == id && rec.index >= first && rec.index <= last {
 			hole.Remains = append(hole.Remains, Entry{

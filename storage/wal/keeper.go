@@ -40,9 +40,9 @@ type notice struct {
 	removed bool
 }
 
-// offer shows the keeper an entry whose record begins at a position.
-func (w *WAL) offer(f *file, position int64, group GroupID, data []byte) {
-	if k := w.options.Keeper; k != nil && k.Add(uint32(f.sequence), position+recordHeaderSize, group, data) {
+// offer shows the keeper, if there is one, an entry whose record begins at a position.
+func (f *file) offer(k Keeper, position int64, group GroupID, data []byte) {
+	if k != nil && k.Add(uint32(f.sequence), position+recordHeaderSize, group, data) {
 		f.wanted = true
 	}
 }
@@ -68,24 +68,32 @@ func (w *WAL) notifyKeeper() {
 	}
 }
 
+// unneeded returns those of the log files that the replay did not need.
+func (x *entryIndex) unneeded(logs []uint64) (files []uint32) {
+	for _, sequence := range logs {
+		if x.files[uint32(sequence)] == nil {
+			files = append(files, uint32(sequence))
+		}
+	}
+	return files
+}
+
+// finishReplay gives the keeper all checkpoints, and the log files that the replay did not need.
+func (x *entryIndex) finishReplay(k Keeper, logs []uint64) error {
+	for _, id := range x.ids() {
+		k.Checkpointed(id, x.groups[id].checkpoint.Machine)
+	}
+	return k.Replayed(x.unneeded(logs))
+}
+
 // retire gives the log files that the replay did not need to the keeper, or makes spares of them if there is
 // no keeper.
 func (w *WAL) retire(logs []uint64) error {
+	if w.options.Keeper != nil {
+		return w.index.finishReplay(w.options.Keeper, logs)
+	}
 	w.measure()
-	var unneeded []uint32
-	for _, sequence := range logs {
-		if w.files[uint32(sequence)] == nil {
-			unneeded = append(unneeded, uint32(sequence))
-		}
-	}
-	k := w.options.Keeper
-	if k == nil {
-		return w.Reuse(unneeded)
-	}
-	for _, id := range w.Groups() {
-		k.Checkpointed(id, w.groups[id].checkpoint.Machine)
-	}
-	return k.Replayed(unneeded)
+	return w.Reuse(w.index.unneeded(logs))
 }
 
 // handOver gives a file to the keeper, without its unused end if that is large.
@@ -132,7 +140,7 @@ func (w *WAL) release(seal, worth bool) error {
 		return err
 	}
 	returning := 0
-	for _, f := range w.files {
+	for _, f := range w.index.files {
 		if f.live > 0 {
 			continue
 		}

@@ -20,18 +20,16 @@ func (w *WAL) Load(id GroupID) (State, bool, error) {
 	if w.dir.failed != nil {
 		return State{}, true, w.dir.failed
 	}
-	defer r.Close()
-	if _, err := r.Next(math.MaxInt64); err != nil {
-		return State{}, true, err
-	}
-	return r.State(), true, nil
+	state, err := r.all()
+	return state, true, err
 }
 
 // Loader loads a group incrementally, so that the WAL can be used between two steps. It returns the state as
 // of its creation: later appends, checkpoints and removals do not change the result. The files that it has
 // yet to read are kept until it is closed.
 type Loader struct {
-	wal   *WAL
+	dir   *directory
+	index *entryIndex
 	state State
 	refs  []ref
 	read  int    // how many of the refs
@@ -44,33 +42,43 @@ type Loader struct {
 
 // Read begins to load a group. It returns nil if the log knows no such group.
 func (w *WAL) Read(id GroupID) *Loader {
-	g := w.groups[id]
+	g := w.index.groups[id]
 	if g == nil {
 		return nil
 	}
-	return w.readFrom(g, g.checkpoint.Index+1)
+	return w.index.readFrom(&w.dir, w.options.Root, g, g.checkpoint.Index+1)
 }
 
-// readFrom begins to load the entries of a group from an index on, which is above the checkpoint.
-func (w *WAL) readFrom(g *group, from uint64) *Loader {
+// readFrom begins to load the entries of a group from an index on, which is above the checkpoint. root is
+// Options.Root.
+func (x *entryIndex) readFrom(dir *directory, root string, g *group, from uint64) *Loader {
 	r := &Loader{
-		wal: w, refs: slices.Clone(g.live()[from-g.checkpoint.Index-1:]), next: from,
+		dir: dir, index: x, refs: slices.Clone(g.live()[from-g.checkpoint.Index-1:]), next: from,
 		state:           State{Group: g.id, Hard: g.hard, ConfState: g.conf, Checkpoint: g.checkpoint},
-		referenceReader: referenceReader{fsys: w.dir.fsys, root: w.options.Root},
+		referenceReader: referenceReader{fsys: dir.fsys, root: root},
 	}
 	if len(r.refs) > 0 {
 		r.state.Entries = make([]Entry, 0, len(r.refs))
 	}
-	w.pin(r.refs)
+	x.pin(r.refs)
 	return r
+}
+
+// all reads the rest and closes the Loader. After an error the State is empty.
+func (r *Loader) all() (State, error) {
+	defer r.Close()
+	if _, err := r.Next(math.MaxInt64); err != nil {
+		return State{}, err
+	}
+	return r.state, nil
 }
 
 // Next reads at least so many bytes, or the rest, and returns how many it has read. A span is read as a
 // whole. After an error the Loader is over.
 func (r *Loader) Next(bytes int64) (read int64, err error) {
 	for read < bytes && !r.Done() {
-		if r.wal.dir.failed != nil {
-			return read, r.wal.dir.failed
+		if r.dir.failed != nil {
+			return read, r.dir.failed
 		}
 		if len(r.fills) > 0 {
 			n, err := r.fill()
@@ -86,7 +94,7 @@ func (r *Loader) Next(bytes int64) (read int64, err error) {
 		if err != nil {
 			return read, err
 		}
-		r.wal.unpin(span)
+		r.index.unpin(span)
 		r.read += len(span)
 		read += n
 	}
@@ -101,7 +109,7 @@ func (r *Loader) State() State { return r.state }
 
 // Close releases the files. It may be called again.
 func (r *Loader) Close() {
-	r.wal.unpin(r.refs[r.read:])
+	r.index.unpin(r.refs[r.read:])
 	r.read, r.fills = len(r.refs), nil
 	r.referenceReader.close()
 }
@@ -126,7 +134,7 @@ func (r ref) end() int64 { return int64(r.position) + recordHeaderSize + int64(r
 
 // load reads a span, and returns how many bytes that were.
 func (r *Loader) load(span []ref) (int64, error) {
-	f, id := r.wal.files[span[0].file], r.state.Group
+	f, id := r.index.files[span[0].file], r.state.Group
 	start := int64(span[0].position)
 	b := make([]byte, span[len(span)-1].end()-start)
 	if n, err := f.handle.ReadAt(b, start); n < len(b) {

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -25,10 +26,7 @@ func Open(fsys vfs.FS, dir string, o Options) (*WAL, error) {
 }
 
 func newWAL(fsys vfs.FS, dir string, o Options) *WAL {
-	return &WAL{
-		dir: directory{fsys: fsys, path: dir}, options: o.withDefaults(dir),
-		groups: map[GroupID]*group{}, files: map[uint32]*file{},
-	}
+	return &WAL{dir: directory{fsys: fsys, path: dir}, options: o.withDefaults(dir), index: newEntryIndex()}
 }
 
 func (w *WAL) open() error {
@@ -91,11 +89,11 @@ func (w *WAL) open() error {
 
 // recover replays the newest file and those it needs. It changes nothing.
 func (w *WAL) recover(sequence uint64) error {
-	r := newRecovery(w, false)
-	if err := r.run(sequence, w.dir.logPath(sequence)); err != nil {
-		return err
-	}
-	return r.refusal
+	r := newRecovery(&w.dir, w.options, false)
+	err := r.run(sequence, w.dir.logPath(sequence))
+	w.index, w.current, w.skipped, w.dropped = r.index, r.newest, r.skipped, r.dropped
+	w.frame, w.durable, w.digest = r.frame, r.frame, r.index.digest()
+	return cmp.Or(err, r.refusal)
 }
 
 func sortedKeys[K ~uint32 | ~uint64, V any](m map[K]V) []K {

@@ -28,10 +28,10 @@ func (p *plan) reset() {
 	*p = plan{groups: p.groups, bytes: frameHeaderSize, inline: frameHeaderSize}
 }
 
-func (p *plan) make(w *WAL, updates []Update) error {
+func (p *plan) make(x *entryIndex, updates []Update) error {
 	p.reset()
 	for i := range updates {
-		reason := p.add(w, updates, i)
+		reason := p.add(x, updates, i)
 		if reason == "" && p.bytes > MaxAppendBytes {
 			reason = fmt.Sprintf("the sum of all updates exceeds %d bytes", MaxAppendBytes)
 		}
@@ -43,9 +43,9 @@ func (p *plan) make(w *WAL, updates []Update) error {
 }
 
 // add checks and measures updates[i]; it returns the reason why it is impossible.
-func (p *plan) add(w *WAL, updates []Update, i int) string {
+func (p *plan) add(x *entryIndex, updates []Update, i int) string {
 	u := &updates[i]
-	before := p.state(w, u.Group)
+	before := p.state(x, u.Group)
 	state := before
 	if u.Remove {
 		state = planned{}
@@ -60,7 +60,7 @@ func (p *plan) add(w *WAL, updates []Update, i int) string {
 	if u.Checkpoint != nil {
 		p.record(int(checkpointSize(u.Checkpoint)) - recordHeaderSize)
 		var reason string
-		if state, reason = p.afterCheckpoint(w, updates[:i], u, state); reason != "" {
+		if state, reason = p.afterCheckpoint(x, updates[:i], u, state); reason != "" {
 			return reason
 		}
 	}
@@ -77,11 +77,11 @@ func (p *plan) add(w *WAL, updates []Update, i int) string {
 	return ""
 }
 
-func (p *plan) state(w *WAL, id GroupID) planned {
+func (p *plan) state(x *entryIndex, id GroupID) planned {
 	if state, ok := p.groups[id]; ok {
 		return state
 	}
-	if g := w.groups[id]; g != nil {
+	if g := x.groups[id]; g != nil {
 		return planned{true, g.checkpoint.Index, g.checkpoint.Term, g.last(), g.hardParts()}
 	}
 	return planned{}
@@ -89,10 +89,10 @@ func (p *plan) state(w *WAL, id GroupID) planned {
 
 // afterCheckpoint is what group.advance will do after the updates before; or the reason why the checkpoint
 // is refused.
-func (p *plan) afterCheckpoint(w *WAL, before []Update, u *Update, state planned) (planned, string) {
+func (p *plan) afterCheckpoint(x *entryIndex, before []Update, u *Update, state planned) (planned, string) {
 	index, term := u.Checkpoint.Index, u.Checkpoint.Term
 	continues := index == state.checkpoint && term == state.checkpointTerm ||
-		index > state.checkpoint && index <= state.last && term == plannedTerm(w, before, u.Group, index)
+		index > state.checkpoint && index <= state.last && term == plannedTerm(x, before, u.Group, index)
 	if u.Compaction && !(continues && state.known) {
 		return state, fmt.Sprintf("checkpoint %d of term %d is not one of its entries", index, term)
 	}
@@ -108,14 +108,14 @@ func (p *plan) afterCheckpoint(w *WAL, before []Update, u *Update, state planned
 
 // plannedTerm returns the term of an entry that is there after the updates before. It looks through all of
 // them, which happens only to a group that has entries and a checkpoint in the same Append.
-func plannedTerm(w *WAL, before []Update, id GroupID, index uint64) uint64 {
+func plannedTerm(x *entryIndex, before []Update, id GroupID, index uint64) uint64 {
 	for i := len(before) - 1; i >= 0; i-- {
 		u := &before[i]
 		if u.Group == id && len(u.Entries) > 0 && u.Entries[0].Index <= index {
 			return u.Entries[index-u.Entries[0].Index].Term
 		}
 	}
-	return w.groups[id].term(index)
+	return x.groups[id].term(index)
 }
 
 func (p *plan) addEntries(entries []Entry, state planned) string {

@@ -11,9 +11,12 @@ import (
 
 // recovery is the state of one replay. It goes on after any damage, and notes whether Open may succeed.
 type recovery struct {
-	wal      *WAL
+	dir      *directory
+	options  Options
 	readOnly bool
+	index    entryIndex // the result
 	newest   *file
+	frame    uint64              // the last one of the log
 	older    map[uint64]liveFile // by sequence
 	last     map[GroupID]uint64  // the last index of each group at the time of the head
 	slots    map[GroupID]*slots
@@ -22,15 +25,15 @@ type recovery struct {
 	losses
 }
 
-func newRecovery(w *WAL, readOnly bool) *recovery {
+func newRecovery(dir *directory, o Options, readOnly bool) *recovery {
 	return &recovery{
-		wal: w, readOnly: readOnly, older: map[uint64]liveFile{}, last: map[GroupID]uint64{},
-		losses: losses{bases: map[GroupID]Checkpoint{}},
+		dir: dir, options: o, readOnly: readOnly, index: newEntryIndex(), older: map[uint64]liveFile{},
+		last: map[GroupID]uint64{}, losses: losses{bases: map[GroupID]Checkpoint{}},
 	}
 }
 
 // toleratesDamage is false for a log without a keeper, where nobody would report the damaged data.
-func (r *recovery) toleratesDamage() bool { return r.wal.options.Keeper != nil || r.readOnly }
+func (r *recovery) toleratesDamage() bool { return r.options.Keeper != nil || r.readOnly }
 
 // slots are the entries of a group that exist according to the head of the newest file, to be found in
 // older files.
@@ -70,9 +73,9 @@ func (r *recovery) run(sequence uint64, name string) error {
 // openFile opens a log file and checks its header. Any incarnation is welcome if want is 0. A file that is
 // missing or is another one has no handle.
 func (r *recovery) openFile(sequence uint64, name string, want uint64) (*file, error) {
-	f, open := &file{path: name, sequence: sequence}, r.wal.dir.fsys.OpenReadWrite
+	f, open := &file{path: name, sequence: sequence}, r.dir.fsys.OpenReadWrite
 	if r.readOnly {
-		open = r.wal.dir.fsys.Open
+		open = r.dir.fsys.Open
 	}
 	handle, err := open(name)
 	if vfs.IsNotExist(err) || errors.Is(err, syscall.EIO) {
@@ -85,7 +88,7 @@ func (r *recovery) openFile(sequence uint64, name string, want uint64) (*file, e
 	intact, err := f.readHeader(want)
 	if err == nil && !intact {
 		r.note(f.corrupt(0, "bad file header"), fileHeaderSize, true)
-		err = r.wal.dir.identify(f, want, r.wal.options)
+		err = r.dir.identify(f, want, r.options)
 	}
 	if err != nil {
 		_ = handle.Close() // only read from
@@ -106,11 +109,11 @@ func (r *recovery) openNewest(sequence uint64, name string) error {
 	if err != nil {
 		return err
 	}
-	r.newest, r.wal.current, r.wal.files[uint32(sequence)] = f, f, f
+	r.newest, r.index.files[uint32(sequence)] = f, f
 	if f.handle == nil {
 		return nil
 	}
-	if mismatch, is := errors.AsType[*MissingError](r.wal.checkIdentity(f)); is && mismatch.Foreign {
+	if mismatch, is := errors.AsType[*MissingError](r.checkIdentity(f)); is && mismatch.Foreign {
 		return mismatch
 	} else if is {
 		r.refuse(mismatch)
@@ -154,7 +157,7 @@ func (r *recovery) headRecord(rec record) {
 			r.refuse(r.newest.corrupt(rec.position, "%v", err))
 			return
 		}
-		r.wal.groups[g.id], r.last[g.id] = g, last
+		r.index.groups[g.id], r.last[g.id] = g, last
 		delete(r.bases, g.id)
 	default:
 		r.refuse(r.newest.corrupt(rec.position, "record of kind %d in the head", rec.kind))
@@ -169,7 +172,7 @@ func (r *recovery) makeSlots() {
 	}
 	r.slots = map[GroupID]*slots{}
 	for _, id := range sortedKeys(r.last) {
-		g := r.wal.groups[id]
+		g := r.index.groups[id]
 		if n := r.last[id] - g.checkpoint.Index; n > space {
 			r.detach(g, r.last[id])
 		} else if n > 0 {
@@ -182,7 +185,7 @@ func (r *recovery) makeSlots() {
 // collect reads an older file and fills slots. Overwritten, checkpointed and removed entries need no
 // thought: those that are live at the time of the head are the last ones with their index.
 func (r *recovery) collect(l liveFile) error {
-	f, err := r.openFile(l.sequence, r.wal.dir.logPath(l.sequence), l.incarnation)
+	f, err := r.openFile(l.sequence, r.dir.logPath(l.sequence), l.incarnation)
 	if err != nil {
 		return err
 	}
@@ -190,7 +193,7 @@ func (r *recovery) collect(l liveFile) error {
 		r.addGap(f, f.corrupt(0, "file is missing, but newer files need it"), l.end)
 		return nil
 	}
-	r.wal.files[uint32(l.sequence)], f.end = f, l.end
+	r.index.files[uint32(l.sequence)], f.end = f, l.end
 	walk, err := r.newWalker(f)
 	if err != nil {
 		return err
@@ -232,7 +235,7 @@ func (r *recovery) fill(f *file, rec record) {
 func (r *recovery) replayed(f *file, rec record) {
 	switch rec.kind {
 	case kindEntry:
-		r.wal.offer(f, rec.position, rec.group, rec.payload)
+		f.offer(r.options.Keeper, rec.position, rec.group, rec.payload)
 	case kindReference:
 		f.references = true
 	}
@@ -245,7 +248,7 @@ func (r *recovery) settle() {
 		for i, at := range s.refs {
 			if at.file != 0 {
 				s.group.add(s.terms[i], at)
-				r.wal.files[at.file].live++
+				r.index.files[at.file].live++
 				continue
 			}
 			if r.addPlaceholder(s.group); len(r.damage) == 0 {
@@ -258,14 +261,14 @@ func (r *recovery) settle() {
 
 // readTail applies the frames after the head and finds out where the log ends.
 func (r *recovery) readTail(walk *walker, position int64, sequence uint64) error {
-	w, sealed := r.wal, false
+	sealed := false
 	for {
 		h, ok, err := r.correctedFrame(walk, position, sequence, r.apply)
 		proven := false
 		if !ok && err == nil {
 			proven, err = walk.provesDurable(position, sequence)
 		}
-		recorded := sequence <= w.options.MinPosition.Frame || position == headPosition
+		recorded := sequence <= r.options.MinPosition.Frame || position == headPosition
 		switch {
 		case err != nil:
 			return err
@@ -286,44 +289,43 @@ func (r *recovery) readTail(walk *walker, position int64, sequence uint64) error
 			}
 			position, sequence, r.digest, sealed = end, sequence+1, h.digest, false
 		default:
-			r.newest.end, w.frame, w.durable = position, sequence-1, sequence-1
+			r.newest.end, r.frame = position, sequence-1
 			if recorded || !sealed && walk.hidesFrame(position) {
 				return r.loseEnd(walk, position, sequence)
 			}
 			if h.sequence == sequence {
-				w.dropped = int64(h.length)
+				r.dropped = int64(h.length)
 			}
 			return nil
 		}
 	}
 }
 
-// apply does what index did when the record was written.
+// apply does what WAL.apply did when the record was written.
 func (r *recovery) apply(rec record) {
-	w := r.wal
 	switch rec.kind {
 	case kindRemove:
-		w.remove(rec.group)
+		r.index.remove(rec.group)
 		delete(r.bases, rec.group)
 	case kindEntry, kindReference:
-		r.applyEntry(w.group(rec.group), rec)
+		r.applyEntry(r.index.group(rec.group), rec)
 	case kindHardState:
 		if rec.length != voteSize {
 			r.refuse(r.newest.corrupt(rec.position, "bad hard state"))
 			return
 		}
-		w.group(rec.group).hard = HardState{Term: rec.term, Vote: little.Uint64(rec.payload), Commit: rec.index}
+		r.index.group(rec.group).hard = HardState{Term: rec.term, Vote: little.Uint64(rec.payload), Commit: rec.index}
 	case kindConfState:
-		w.group(rec.group).conf = clone(rec.payload)
+		r.index.group(rec.group).conf = clone(rec.payload)
 	case kindCheckpoint:
 		if c, ok := decodeCheckpoint(rec.recordHeader, rec.payload); ok {
-			r.advance(w.group(rec.group), c)
+			r.advance(r.index.group(rec.group), c)
 		} else {
 			r.refuse(r.newest.corrupt(rec.position, "bad checkpoint"))
 		}
 	case kindBlank: // A kept file stands in for a lost head. Its first blank record opens one gap for all.
 		if n := len(r.gaps); n == 0 || r.gaps[n-1].to <= placeOf(r.newest.sequence, rec.position) {
-			end := max(r.newest.startSize, rec.position+w.options.FileBytes)
+			end := max(r.newest.startSize, rec.position+r.options.FileBytes)
 			r.addGap(r.newest, r.newest.corrupt(rec.position, "records are erased"), end)
 		}
 	default:
@@ -339,7 +341,7 @@ func (r *recovery) applyEntry(g *group, rec record) {
 		r.refuse(r.newest.corrupt(rec.position, "entry %d of group %d follows %d", rec.index, g.id, g.last()))
 		return
 	}
-	r.wal.unpin(g.dropFrom(rec.index))
+	r.index.unpin(g.dropFrom(rec.index))
 	g.add(rec.term, ref{uint32(r.newest.sequence), uint32(rec.position), rec.length})
 	r.newest.live++
 	r.replayed(r.newest, rec)

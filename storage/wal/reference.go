@@ -137,7 +137,7 @@ func (x *referenceReader) open(name string) error {
 // are inlined, so that the earlier program can still open it if that fails, for example on a full disk.
 func (w *WAL) migrate() error {
 	w.version = fileVersion
-	references := slices.ContainsFunc(w.liveFiles(), func(f *file) bool { return f.references })
+	references := slices.ContainsFunc(w.index.liveFiles(), func(f *file) bool { return f.references })
 	if references && w.current.version == versionWithoutKeeper {
 		w.version = versionWithoutKeeper
 	}
@@ -155,8 +155,8 @@ func (w *WAL) migrate() error {
 // that the owners of the other files may truncate them. A group whose data is damaged keeps its references,
 // and gets the error from Load.
 func (w *WAL) inlineReferences() error {
-	for _, id := range w.Groups() {
-		if !slices.ContainsFunc(w.groups[id].live(), func(r ref) bool { return w.files[r.file].references }) {
+	for _, id := range w.index.ids() {
+		if !slices.ContainsFunc(w.index.groups[id].live(), func(r ref) bool { return w.index.files[r.file].references }) {
 			continue
 		}
 		state, _, err := w.Load(id)

@@ -99,7 +99,7 @@ func (w *WAL) ready() int {
 // dead counts the files that become such spares when the next file is started.
 func (w *WAL) dead() int {
 	n := 0
-	for _, f := range w.files {
+	for _, f := range w.index.files {
 		if f.live == 0 && !f.wanted && f != w.current && f.capacity >= w.least {
 			n++
 		}
@@ -186,12 +186,12 @@ func (w *WAL) discard(s spare) error {
 // recycle turns the dead files into spares. The file that does not name them any more must be durable, and
 // named so. A file that the log has outgrown is removed instead if there are enough spares.
 func (w *WAL) recycle() error {
-	for _, key := range sortedKeys(w.files) {
-		f := w.files[key]
+	for _, key := range sortedKeys(w.index.files) {
+		f := w.index.files[key]
 		if f.live > 0 || f == w.current {
 			continue
 		}
-		delete(w.files, key)
+		delete(w.index.files, key)
 		var err error
 		if f.wanted {
 			w.handOver(f)

@@ -39,14 +39,14 @@ func (w *WAL) rewrite(states []State) error {
 	if err != nil {
 		return err
 	}
-	f := &file{path: path.Join(w.dir.path, rewriteName), sequence: w.newestSequence(logs) + 1}
+	f := &file{path: path.Join(w.dir.path, rewriteName), sequence: newestSequence(logs, w.options.MinPosition) + 1}
 	previous, err := w.dir.predecessorOf(f.sequence)
 	if err != nil {
 		return err
 	}
 	f.incarnation = w.options.Incarnation()
 	f.seed = seedOf(f.incarnation)
-	w.current, w.files[uint32(f.sequence)], w.version = f, f, fileVersion
+	w.current, w.index.files[uint32(f.sequence)], w.version = f, f, fileVersion
 	w.frame = max(previous.frame, w.options.MinPosition.Frame) + lostFrames
 	if f.handle, err = w.dir.fsys.Create(f.path); err != nil {
 		return err
@@ -64,20 +64,20 @@ func (w *WAL) rewrite(states []State) error {
 func (w *WAL) writeStates(states []State) error {
 	var frames [][]Update
 	for _, s := range states {
-		w.groups[s.Group] = &group{id: s.Group, hard: s.Hard, conf: s.ConfState, checkpoint: s.Checkpoint}
+		w.index.groups[s.Group] = &group{id: s.Group, hard: s.Hard, conf: s.ConfState, checkpoint: s.Checkpoint}
 		if len(s.Entries) > 0 {
 			frames = append(frames, []Update{{Group: s.Group, Entries: s.Entries}})
 		}
 	}
 	f := w.current
-	w.digest = w.computeDigest()
+	w.digest = w.index.digest()
 	head := w.encodeHead(f, nil)
 	if _, err := f.handle.WriteAt(head, 0); err != nil {
 		return err
 	}
 	w.frame, f.end = w.frame+1, alignUp(int64(len(head)), alignment)
 	for _, updates := range append(frames, nil) {
-		if err := w.plan.make(w, updates); err != nil {
+		if err := w.plan.make(&w.index, updates); err != nil {
 			return err
 		}
 		if f.end+w.plan.bytes > math.MaxUint32-pageSize {

@@ -24,7 +24,7 @@ func (w *WAL) roll(bytes int64) error {
 
 // start does the steps 2 to 5.
 func (w *WAL) start(bytes int64) error {
-	live := w.liveFiles()
+	live := w.index.liveFiles()
 	need := w.measure() + bytes
 	if len(w.spares) == 0 {
 		if err := w.allocate(); err != nil {
@@ -58,24 +58,13 @@ func (w *WAL) start(bytes int64) error {
 	w.durable = w.frame
 	f.end = alignUp(int64(len(head)), alignment)
 	w.current = f
-	w.files[uint32(f.sequence)] = f
+	w.index.files[uint32(f.sequence)] = f
 	w.replayFiles.publish(live, f)
 	w.openPipeline()
 	if err := w.recordPosition(); err != nil {
 		return err
 	}
 	return w.recycle()
-}
-
-// liveFiles returns the files that hold live entries, oldest first.
-func (w *WAL) liveFiles() []*file {
-	var live []*file
-	for _, sequence := range sortedKeys(w.files) {
-		if f := w.files[sequence]; f.live > 0 {
-			live = append(live, f)
-		}
-	}
-	return live
 }
 
 func (w *WAL) nextSequence() uint64 {

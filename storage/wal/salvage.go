@@ -21,6 +21,8 @@ type losses struct {
 	damage  []Damage
 	gaps    []gap
 	endLost bool
+	skipped []*CorruptError        // see WAL.Skipped
+	dropped int64                  // see WAL.Dropped
 	remains []record               // damaged entries, for Inspect
 	bases   map[GroupID]Checkpoint // the real checkpoints of detached groups
 }
@@ -90,10 +92,10 @@ func (r *recovery) skip(
 func (r *recovery) loseEnd(walk *walker, position int64, sequence uint64) (err error) {
 	f, end := r.newest, max(walk.size, r.newest.startSize, position+alignment)
 	if f.startSize == 0 {
-		end = max(end, r.wal.options.FileBytes)
+		end = max(end, r.options.FileBytes)
 	}
 	damage := f.corrupt(position, "the end of the log is lost from frame %d on", sequence)
-	r.refuse(r.wal.checkFrames())
+	r.refuse(r.checkFrames())
 	r.refuse(damage)
 	r.addGap(f, damage, end)
 	r.digest, r.endLost = 0, true
@@ -137,7 +139,7 @@ func (r *recovery) detach(g *group, index uint64) {
 	if _, detached := r.bases[g.id]; !detached {
 		r.bases[g.id] = g.checkpoint
 	}
-	r.wal.unpin(g.live())
+	r.index.unpin(g.live())
 	g.empty()
 	g.checkpoint = Checkpoint{Index: index}
 }
@@ -153,29 +155,28 @@ func (r *recovery) advance(g *group, c Checkpoint) {
 	}
 	if c.Index > g.checkpoint.Index && c.Index <= g.last() &&
 		g.live()[c.Index-g.checkpoint.Index-1].position == 0 {
-		r.wal.unpin(g.advance(Checkpoint{Index: c.Index}))
+		r.index.unpin(g.advance(Checkpoint{Index: c.Index}))
 		g.checkpoint = c
 		return
 	}
-	r.wal.unpin(g.advance(c))
+	r.index.unpin(g.advance(c))
 }
 
 // checkGaps refuses the log unless the damaged records are provably not needed.
 func (r *recovery) checkGaps() {
-	w := r.wal
-	if w.digest = w.computeDigest(); len(r.damage) == 0 {
+	if len(r.damage) == 0 {
 		if len(r.bases) > 0 {
 			r.refuse(r.newest.corrupt(headPosition, "more entries than all files can hold"))
 		}
 		return
 	}
-	if w.digest != r.digest && len(r.gaps) > 0 {
+	if len(r.gaps) > 0 && r.index.digest() != r.digest {
 		r.assumeConfStates()
 	}
 	var worst *CorruptError
 	for _, d := range r.damage {
 		damage := &CorruptError{d.File, d.Position, d.Reason}
-		if w.skipped = append(w.skipped, damage); worst == nil || !d.Repairable {
+		if r.skipped = append(r.skipped, damage); worst == nil || !d.Repairable {
 			worst = damage
 		}
 	}
@@ -188,21 +189,20 @@ func (r *recovery) checkGaps() {
 // assumeConfStates gives each group without a conf state that of its checkpoint. A conf state is written so
 // rarely that no later record makes up for a lost one. The digest shows whether the assumption is right.
 func (r *recovery) assumeConfStates() {
-	for _, g := range r.wal.groups {
+	for _, g := range r.index.groups {
 		if g.conf == nil {
 			g.conf = g.checkpoint.ConfState
 		}
 	}
-	r.wal.digest = r.wal.computeDigest()
 }
 
 // doubt returns what the damage may have cost, as the end of a message, or "".
 func (r *recovery) doubt() string {
-	if r.digest != r.wal.digest && r.digest != 0 || r.digest == 0 && len(r.gaps) > 0 || len(r.bases) > 0 {
+	if r.digest != 0 && r.digest != r.index.digest() || r.digest == 0 && len(r.gaps) > 0 || len(r.bases) > 0 {
 		return "; it may have held a vote, a checkpoint or an acknowledged entry"
 	}
-	for _, id := range r.wal.Groups() {
-		if index, found := r.uncertainEntry(r.wal.groups[id]); found {
+	for _, id := range r.index.ids() {
+		if index, found := r.uncertainEntry(r.index.groups[id]); found {
 			return fmt.Sprintf("; it may have held entry %d of group %d, which is still needed", index, id)
 		}
 	}
@@ -232,8 +232,8 @@ func (w *WAL) leaveDamagedFiles() error {
 	if len(w.skipped) == 0 {
 		return nil
 	}
-	for _, id := range w.Groups() {
-		if entries := w.entriesIn(w.groups[id], 0); len(entries) > 0 {
+	for _, id := range w.index.ids() {
+		if entries := w.entriesIn(w.index.groups[id], 0); len(entries) > 0 {
 			if err := w.Append([]Update{{Group: id, Entries: entries}}); err != nil {
 				return err
 			}

@@ -109,7 +109,7 @@ func (r ReplayFile) Verify(fsys vfs.FS, dir string, position, limit int64) (next
 // replay needs the file until checkpoints cover its entries, so the caller repeats the call after them.
 // That call moves the intact entries which are left, such as those of an offline replica.
 func (w *WAL) Abandon(sequence uint32) error {
-	f := w.files[sequence]
+	f := w.index.files[sequence]
 	if err := w.Sync(); err != nil || f == nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (w *WAL) Abandon(sequence uint32) error {
 	for pinned := f.abandoned && f != w.current; pinned && f.live > 0; {
 		pinned = w.moveEntries(f.sequence) == nil // A damaged entry has to wait for its checkpoint.
 	}
-	if w.files[sequence] == nil || w.dir.failed != nil {
+	if w.index.files[sequence] == nil || w.dir.failed != nil {
 		return w.dir.failed
 	}
 	f.abandoned, f.capacity = true, 0

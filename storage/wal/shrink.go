@@ -87,7 +87,7 @@ func (w *WAL) resizeSpares() (err error) {
 // next file. Without entries no topic could be deleted.
 func (w *WAL) restoreReserve() error {
 	own := w.ready()
-	for _, f := range w.files {
+	for _, f := range w.index.files {
 		if !f.wanted && f.capacity >= w.least {
 			own++
 		}

@@ -19,7 +19,7 @@ import (
 // two is still good for the reserve: besides its head it takes new checkpoints of all groups, and heads may
 // grow by as much until the next file is started.
 func (w *WAL) measure() (head int64) {
-	head = alignUp(headPosition+w.planHead(w.liveFiles()).bytes, alignment)
+	head = alignUp(headPosition+w.index.planHead(w.index.liveFiles()).bytes, alignment)
 	size := w.fileBytes
 	if w.shrunk {
 		size /= shrunkShare
@@ -117,7 +117,7 @@ func (w *WAL) secureAll() error {
 		}
 		w.keep(s)
 	}
-	for _, f := range w.files {
+	for _, f := range w.index.files {
 		var err error
 		if f.capacity, err = w.filled(f.handle, f.path); err != nil {
 			return fmt.Errorf("allocate %s: %w", f.path, err)

@@ -1,9 +1,5 @@
 package wal
 
-import (
-	"slices"
-)
-
 // Stats describes a log for decisions about checkpoints and disk space.
 type Stats struct {
 	LiveBytes int64 // valid bytes of all needed files, including heads
@@ -19,17 +15,17 @@ type Stats struct {
 // Stats returns the present figures. It looks at every group.
 func (w *WAL) Stats() Stats {
 	s := Stats{
-		Written: w.written, Spares: len(w.spares), Groups: len(w.groups), FileBytes: w.usual,
+		Written: w.written, Spares: len(w.spares), Groups: len(w.index.groups), FileBytes: w.usual,
 		Lacks: w.Lacks(),
 	}
-	for _, f := range w.files {
+	for _, f := range w.index.files {
 		if f.live > 0 || f == w.current {
 			s.LiveBytes += f.end
 			s.Files++
 		}
 	}
-	if live := w.liveFiles(); len(live) > 0 {
-		s.Oldest = w.pinsUpTo(live[0].sequence)
+	if live := w.index.liveFiles(); len(live) > 0 {
+		s.Oldest = w.index.pinsUpTo(live[0].sequence)
 	}
 	return s
 }
@@ -38,41 +34,16 @@ func (w *WAL) Stats() Stats {
 // remain needed, those with the oldest entries first. The current file can be released too; keep 0 means all
 // groups that have live entries.
 func (w *WAL) Pins(keep int64) []GroupID {
-	live := w.liveFiles()
-	total := int64(0)
-	for _, f := range live {
-		total += f.end
-	}
+	total := w.index.liveBytes()
 	var through uint64
-	for _, f := range live {
+	for _, f := range w.index.liveFiles() {
 		if total <= keep {
 			break
 		}
 		total -= f.end
 		through = f.sequence
 	}
-	return w.pinsUpTo(through)
-}
-
-// pinsUpTo returns the groups whose oldest live entry lies in a file not newer than through, oldest first.
-func (w *WAL) pinsUpTo(through uint64) []GroupID {
-	var ids []GroupID
-	for id, g := range w.groups {
-		if refs := g.live(); len(refs) > 0 && uint64(refs[0].file) <= through {
-			ids = append(ids, id)
-		}
-	}
-	slices.SortFunc(ids, func(a, b GroupID) int {
-		x, y := w.groups[a].live()[0], w.groups[b].live()[0]
-		if x.file != y.file {
-			return int(int64(x.file) - int64(y.file))
-		}
-		if x.position != y.position {
-			return int(int64(x.position) - int64(y.position))
-		}
-		return 0
-	})
-	return ids
+	return w.index.pinsUpTo(through)
 }
 
 // Sequence returns the number of the current file; it grows by one with each file that is started.

@@ -15,17 +15,16 @@ type WAL struct {
 	dir     directory
 	options Options
 
-	groups      map[GroupID]*group
-	files       map[uint32]*file // live ones and the current one, by sequence
-	current     *file            // takes the frames
-	spares      []spare          // largest first
-	fileBytes   int64            // size that files have grown to, see growth.go
-	usual       int64            // size of a new file, see size.go
-	least       int64            // size below which a file is no part of the reserve
-	copyOnWrite bool             // to overwrite a file takes new space, see copy_on_write.go
-	shrunk      bool             // new files are small, see shrink.go
-	version     uint32           // of new files; see migrate
-	notices     []notice         // for the keeper, by ascending frame
+	index       entryIndex
+	current     *file    // takes the frames
+	spares      []spare  // largest first
+	fileBytes   int64    // size that files have grown to, see growth.go
+	usual       int64    // size of a new file, see size.go
+	least       int64    // size below which a file is no part of the reserve
+	copyOnWrite bool     // to overwrite a file takes new space, see copy_on_write.go
+	shrunk      bool     // new files are small, see shrink.go
+	version     uint32   // of new files; see migrate
+	notices     []notice // for the keeper, by ascending frame
 
 	frame    uint64 // sequence of the last frame written
 	durable  uint64 // sequence of the last frame known to be durable
@@ -50,7 +49,7 @@ func (w *WAL) Append(updates []Update) error {
 	if len(updates) == 0 {
 		return nil
 	}
-	if err := w.plan.make(w, updates); err != nil {
+	if err := w.plan.make(&w.index, updates); err != nil {
 		return err
 	}
 	if err := w.ensureSpace(w.plan.bytes, w.plan.entries > 0); err != nil {
@@ -64,7 +63,7 @@ func (w *WAL) Append(updates []Update) error {
 		w.current.capacity = w.current.end
 		return err
 	}
-	w.index(updates, position)
+	w.apply(updates, position)
 	w.replayFiles.extend(w.current.end)
 	return nil
 }
@@ -104,11 +103,7 @@ func (w *WAL) Close() error {
 // closeFiles ignores errors: what matters is synced, or the log has failed anyway.
 func (w *WAL) closeFiles() {
 	w.closePipeline()
-	for _, f := range w.files {
-		if f.handle != nil { // Inspect also has missing files.
-			_ = f.handle.Close()
-		}
-	}
+	w.index.closeFiles()
 	for _, s := range w.spares {
 		_ = s.handle.Close()
 	}
@@ -170,24 +165,22 @@ func (w *WAL) ProveDurable() error {
 }
 
 // Groups returns the ids of all groups, ascending.
-func (w *WAL) Groups() []GroupID {
-	return sortedKeys(w.groups)
-}
+func (w *WAL) Groups() []GroupID { return w.index.ids() }
 
-// index applies updates that were just written as a frame at position.
-func (w *WAL) index(updates []Update, position int64) {
+// apply applies updates that were just written as a frame at position.
+func (w *WAL) apply(updates []Update, position int64) {
 	at := position + frameHeaderSize
 	for i := range updates {
 		u := &updates[i]
 		if u.Remove {
-			w.remove(u.Group)
+			w.index.remove(u.Group)
 			w.noteForKeeper(notice{group: u.Group, removed: true})
 			at += recordHeaderSize
 		}
 		if !u.sets() {
 			continue
 		}
-		g := w.group(u.Group)
+		g := w.index.group(u.Group)
 		if u.Hard != nil {
 			g.hard = *u.Hard
 			at += hardStateSize
@@ -197,7 +190,7 @@ func (w *WAL) index(updates []Update, position int64) {
 			at += recordHeaderSize + int64(len(u.ConfState))
 		}
 		if u.Checkpoint != nil {
-			w.unpin(g.advance(*u.Checkpoint))
+			w.index.unpin(g.advance(*u.Checkpoint))
 			w.noteForKeeper(notice{group: u.Group, machine: g.checkpoint.Machine})
 			at += checkpointSize(u.Checkpoint)
 		}
@@ -209,49 +202,16 @@ func (w *WAL) indexEntries(g *group, entries []Entry, at int64) int64 {
 	if len(entries) == 0 {
 		return at
 	}
-	w.unpin(g.dropFrom(entries[0].Index))
+	w.index.unpin(g.dropFrom(entries[0].Index))
 	for i := range entries {
 		e := &entries[i]
 		size := len(e.Data)
-		w.offer(w.current, at, g.id, e.Data)
+		w.current.offer(w.options.Keeper, at, g.id, e.Data)
 		g.add(e.Term, ref{uint32(w.current.sequence), uint32(at), uint32(size)})
 		at += recordHeaderSize + int64(size)
 	}
 	w.current.live += len(entries)
 	return at
-}
-
-// group returns the group, a new one if need be.
-func (w *WAL) group(id GroupID) *group {
-	g := w.groups[id]
-	if g == nil {
-		g = &group{id: id}
-		w.groups[id] = g
-	}
-	return g
-}
-
-func (w *WAL) remove(id GroupID) {
-	if g := w.groups[id]; g != nil {
-		w.unpin(g.live())
-		delete(w.groups, id)
-	}
-}
-
-// unpin lowers the counts of live entries in the files of refs. pin raises them while a Loader reads the
-// entries, which for the reserve rule is the same as if they stayed live for longer.
-func (w *WAL) unpin(refs []ref) { w.count(refs, -1) }
-
-func (w *WAL) pin(refs []ref) { w.count(refs, 1) }
-
-func (w *WAL) count(refs []ref, by int) {
-	var f *file
-	for _, r := range refs {
-		if f == nil || uint32(f.sequence) != r.file {
-			f = w.files[r.file]
-		}
-		f.live += by
-	}
 }
 
 // sets reports whether u stores anything, and so creates its group if necessary.
