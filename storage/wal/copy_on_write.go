@@ -14,22 +14,22 @@ import (
 
 // writeInPlace runs a write into preallocated space. If the disk is full nevertheless, an urgent write is
 // retried after deleting a spare file, as long as there are two. Otherwise it returns ErrNoSpace.
-func (w *WAL) writeInPlace(write func() error, urgent bool) error {
+func (p *sparePool) writeInPlace(write func() error, urgent bool) error {
 	for {
 		err := write()
 		if err == nil {
 			return nil
 		}
-		if !vfs.IsNoSpace(err) || w.dir.failed != nil {
-			return w.dir.fail(err)
+		if !vfs.IsNoSpace(err) || p.dir.failed != nil {
+			return p.dir.fail(err)
 		}
-		if !urgent || len(w.spares) < 2 {
+		if !urgent || len(p.files) < 2 {
 			return fmt.Errorf("%w: %w", ErrNoSpace, err)
 		}
-		if err := w.trim(len(w.spares) - 1); err != nil {
+		if err := p.trim(len(p.files) - 1); err != nil {
 			return err
 		}
-		if err := w.dir.syncNames(); err != nil { // the space is free when the removal is on disk
+		if err := p.dir.syncNames(); err != nil { // the space is free when the removal is on disk
 			return err
 		}
 	}
@@ -37,33 +37,31 @@ func (w *WAL) writeInPlace(write func() error, urgent bool) error {
 
 // checkFreeSpace rejects writes that can wait (entries and new files) while little space is left for urgent
 // writes. It checks only on copy-on-write file systems.
-func (w *WAL) checkFreeSpace() error {
-	if !w.copyOnWrite {
+func (p *sparePool) checkFreeSpace() error {
+	if !p.copyOnWrite {
 		return nil
 	}
-	space, err := w.dir.fsys.Free(w.dir.path)
-	if err != nil || space.Free >= 2*max(w.usual, w.options.FileBytes) {
+	space, err := p.dir.fsys.Free(p.dir.path)
+	if err != nil || space.Free >= 2*max(p.usual, p.fullBytes) {
 		return nil // a disk that cannot say is found out when it is written to
 	}
-	return fmt.Errorf("%w: each write takes new space, and %s has only %d bytes", ErrNoSpace, w.dir.path, space.Free)
+	return fmt.Errorf("%w: each write takes new space, and %s has only %d bytes", ErrNoSpace, p.dir.path, space.Free)
 }
 
 // Rewriting tells how the file system overwrites the files of the log: whether the reserve for a full disk
 // holds.
 func (w *WAL) Rewriting() vfs.Rewriting { return vfs.RewritingOf(w.current.handle) }
 
-// dropCopyOnWriteSpares removes spares that are not overwritten in place if new ones would be, and if there
+// dropCopyOnWrite removes spares that are not overwritten in place if new ones would be, and if there
 // is space for those.
-func (w *WAL) dropCopyOnWriteSpares() error {
-	for len(w.spares) > 0 && vfs.RewritingOf(w.spares[0].handle) == vfs.Copied {
-		space, err := w.dir.fsys.Free(w.dir.path)
-		if err != nil || space.Free < 2*int64(w.options.Spares)*w.usual {
+func (p *sparePool) dropCopyOnWrite() error {
+	for len(p.files) > 0 && vfs.RewritingOf(p.files[0].handle) == vfs.Copied {
+		if !p.dir.hasFree(2 * int64(p.minSpares) * p.usual) {
 			return nil // they are better than none
 		}
-		if err := w.discard(w.spares[0]); err != nil {
+		if err := p.discardAt(0); err != nil {
 			return err
 		}
-		w.spares = w.spares[1:]
 	}
 	return nil
 }

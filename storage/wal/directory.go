@@ -68,3 +68,9 @@ func (d *directory) publish(from, to string) error {
 	}
 	return nil
 }
+
+// hasFree reports whether the disk is known to have so many free bytes. The janitor reports an error.
+func (d *directory) hasFree(bytes int64) bool {
+	space, err := d.fsys.Free(d.path)
+	return err == nil && space.Free >= bytes
+}

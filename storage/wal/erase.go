@@ -33,7 +33,7 @@ func (w *WAL) BeginErasure() {
 	for _, f := range w.index.files {
 		w.stale[f.handle] = true
 	}
-	for _, s := range w.spares {
+	for _, s := range w.spares.files {
 		w.stale[s.handle] = true
 	}
 }
@@ -44,7 +44,7 @@ func (w *WAL) Erase(move bool) (done bool, err error) {
 	if w.dir.failed != nil {
 		return false, w.dir.failed
 	}
-	i := slices.IndexFunc(w.spares, func(s spare) bool { return w.stale[s.handle] })
+	i := slices.IndexFunc(w.spares.files, func(s spare) bool { return w.stale[s.handle] })
 	if i >= 0 && !planted.ReuseUnwipedSpares {
 		return false, w.wipe(i)
 	}
@@ -86,14 +86,13 @@ func (w *WAL) repeatHead() error {
 // wipe replaces a spare with a new one. If space is short, others might take it meanwhile, so the spare is
 // overwritten instead.
 func (w *WAL) wipe(i int) error {
-	s := w.spares[i]
-	if space, err := w.dir.fsys.Free(w.dir.path); err == nil && space.Free >= regrowFiles*w.usual && w.ready() > 1 {
-		w.spares = slices.Delete(w.spares, i, i+1)
-		if err := w.discard(s); err != nil {
+	if w.dir.hasFree(regrowFiles*w.spares.usual) && w.spares.ready() > 1 {
+		if err := w.spares.discardAt(i); err != nil {
 			return err
 		}
 		return w.Maintain()
 	}
+	s := w.spares.files[i]
 	size, err := s.handle.Size()
 	if err == nil {
 		err = zero(s.handle, Span{0, size})

@@ -31,13 +31,6 @@ type file struct {
 	flips                 []int64         // positions, in bits, that a replay has corrected
 }
 
-// spare is an allocated file whose content does not matter.
-type spare struct {
-	handle vfs.File
-	path   string
-	size   int64 // bytes allocated
-}
-
 func fileName(sequence uint64, suffix string) string { return fmt.Sprintf("%010d%s", sequence, suffix) }
 
 // parseName returns the sequence number in the name of a log file.

@@ -18,7 +18,7 @@ const gatherShare = 4
 // in their old place. Unreadable entries stay where they are: they affect only their group, which gets the
 // error from Load.
 func (w *WAL) gather() error {
-	from, few := w.index.smallFiles(w.fileBytes / gatherShare)
+	from, few := w.index.smallFiles(w.spares.fileBytes / gatherShare)
 	if few < 2 {
 		return nil
 	}

@@ -10,55 +10,55 @@ import (
 // Options.FileBytes. The size is not stored: Open takes it from the files that it finds. So a crash during
 // growth only leaves files of different sizes, which the reserve allows for (size.go).
 
-// resumeGrowth continues with the size of the largest file that an earlier process left.
-func (w *WAL) resumeGrowth() error {
-	w.fileBytes = w.options.InitialFileBytes
+// resumeGrowth continues with the size of the largest file that an earlier process left. newest may be nil.
+func (p *sparePool) resumeGrowth(newest *file) error {
 	var names []string
-	if w.current != nil {
-		names = append(names, w.current.path)
+	if newest != nil {
+		names = append(names, newest.path)
 	}
-	for _, s := range w.spares {
+	for _, s := range p.files {
 		names = append(names, s.path)
 	}
 	for _, name := range names {
-		info, err := w.dir.fsys.Stat(name)
+		info, err := p.dir.fsys.Stat(name)
 		if err != nil {
 			return fmt.Errorf("read the size of %s: %w", name, err)
 		}
-		w.fileBytes = min(max(w.fileBytes, alignUp(info.Size, pageSize)), w.options.FileBytes)
+		p.fileBytes = min(max(p.fileBytes, alignUp(info.Size, pageSize)), p.fullBytes)
 	}
 	return nil
 }
 
-// maybeGrow doubles the size of new files until it reaches wantedFileBytes. It enlarges the spares at once,
-// because the disk may be full by the time they are needed. A spare that finds no space keeps its size.
+// maybeGrow lets new files grow to the size that the next one should have at least. Everything in the current
+// file may be state that the next head repeats, and a file of the reserve needs space for two heads. The next
+// file also holds as much as all needed files together, so that frequent restarts do not leave many small
+// files.
 func (w *WAL) maybeGrow() error {
-	if w.fileBytes == w.options.FileBytes || w.shrunk {
+	if w.spares.fileBytes == w.options.FileBytes || w.spares.shrunk {
 		return nil
 	}
-	wanted := w.wantedFileBytes()
-	if wanted <= w.fileBytes || w.checkFreeSpace() != nil {
+	wanted := min(max(2*w.current.end, w.index.liveBytes()), w.options.FileBytes)
+	if wanted <= w.spares.fileBytes || w.spares.checkFreeSpace() != nil {
 		return nil
 	}
-	for w.fileBytes < wanted {
-		w.fileBytes = min(2*w.fileBytes, w.options.FileBytes)
+	return w.spares.growTo(wanted, w.index.headBytes())
+}
+
+// growTo doubles the size of new files until it reaches wanted. It enlarges the spares at once, because the
+// disk may be full by the time they are needed. A spare that finds no space keeps its size.
+func (p *sparePool) growTo(wanted, head int64) error {
+	for p.fileBytes < wanted {
+		p.fileBytes = min(2*p.fileBytes, p.fullBytes)
 	}
-	w.measure()
-	for i := range w.spares {
-		s := &w.spares[i]
-		if err := w.enlarge(s, 0); err != nil || s.size < w.usual {
+	p.measure(head)
+	for i := range p.files {
+		s := &p.files[i]
+		if err := p.enlarge(s, 0); err != nil || s.size < p.usual {
 			return err // Stopping here keeps the largest spares first.
 		}
 		if err := s.handle.Sync(); err != nil && !vfs.IsNoSpace(err) {
-			return w.dir.checkSync(s.path, err)
+			return p.dir.checkSync(s.path, err)
 		}
 	}
 	return nil
-}
-
-// wantedFileBytes returns the size that the next file should have at least. Everything in the current file
-// may be state that the next head repeats, and a file of the reserve needs space for two heads. The next file
-// also holds as much as all needed files together, so that frequent restarts do not leave many small files.
-func (w *WAL) wantedFileBytes() int64 {
-	return min(max(2*w.current.end, w.index.liveBytes()), w.options.FileBytes)
 }

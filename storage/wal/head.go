@@ -120,3 +120,8 @@ func decodeLiveFile(h recordHeader, payload []byte) (liveFile, bool) {
 	l := liveFile{h.index, little.Uint64(payload), int64(little.Uint64(payload[8:]))}
 	return l, l.end >= headPosition && l.end < 1<<32
 }
+
+// headBytes returns the space that the head takes in the next file.
+func (x *entryIndex) headBytes() int64 {
+	return alignUp(headPosition+x.planHead(x.liveFiles()).bytes, alignment)
+}

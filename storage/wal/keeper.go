@@ -92,7 +92,6 @@ func (w *WAL) retire(logs []uint64) error {
 	if w.options.Keeper != nil {
 		return w.index.finishReplay(w.options.Keeper, logs)
 	}
-	w.measure()
 	return w.Reuse(w.index.unneeded(logs))
 }
 
@@ -119,7 +118,7 @@ func (w *WAL) Reuse(files []uint32) error {
 			}
 			continue
 		}
-		if err := w.toSpare(handle, name, 0); err != nil {
+		if err := w.spares.add(handle, name, 0); err != nil {
 			return err
 		}
 	}
@@ -145,12 +144,12 @@ func (w *WAL) release(seal, worth bool) error {
 			continue
 		}
 		worth = worth || f != w.current || seal && f.wanted
-		if f.capacity >= w.least && !(f.wanted && w.options.Keeper.Needs(uint32(f.sequence))) {
+		if f.capacity >= w.spares.least && !(f.wanted && w.options.Keeper.Needs(uint32(f.sequence))) {
 			returning++
 		}
 	}
-	if worth && returning == 0 && w.ready() <= reserveSpares {
-		if err := w.allocate(); errors.Is(err, ErrNoSpace) {
+	if worth && returning == 0 && w.spares.ready() <= reserveSpares {
+		if err := w.spares.allocate(); errors.Is(err, ErrNoSpace) {
 			worth = false
 		} else if err != nil {
 			return err
@@ -161,5 +160,5 @@ func (w *WAL) release(seal, worth bool) error {
 			return err
 		}
 	}
-	return w.trim(w.wantedSpares())
+	return w.spares.trim(w.spares.wanted())
 }

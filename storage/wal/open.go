@@ -26,7 +26,10 @@ func Open(fsys vfs.FS, dir string, o Options) (*WAL, error) {
 }
 
 func newWAL(fsys vfs.FS, dir string, o Options) *WAL {
-	return &WAL{dir: directory{fsys: fsys, path: dir}, options: o.withDefaults(dir), index: newEntryIndex()}
+	o = o.withDefaults(dir)
+	w := &WAL{dir: directory{fsys: fsys, path: dir}, options: o, index: newEntryIndex()}
+	w.spares = sparePool{dir: &w.dir, minSpares: o.Spares, fullBytes: o.FileBytes, fileBytes: o.InitialFileBytes}
+	return w
 }
 
 func (w *WAL) open() error {
@@ -59,17 +62,20 @@ func (w *WAL) open() error {
 			return err
 		}
 	}
-	if err := w.adopt(spares); err != nil {
+	if err := w.spares.adopt(spares); err != nil {
 		return err
 	}
-	if err := w.resumeGrowth(); err != nil {
+	if err := w.spares.resumeGrowth(w.current); err != nil {
 		return err
 	}
-	w.resumeShrunk()
+	if w.options.Keeper != nil {
+		w.spares.resumeShrunk()
+	}
+	w.spares.measure(w.index.headBytes())
 	if err := w.retire(logs); err != nil {
 		return err
 	}
-	if err := w.secureAll(); err != nil {
+	if err := w.spares.secureAll(w.index.files); err != nil {
 		return err
 	}
 	if err := w.migrate(); err != nil {

@@ -24,36 +24,30 @@ func (w *WAL) roll(bytes int64) error {
 
 // start does the steps 2 to 5.
 func (w *WAL) start(bytes int64) error {
-	live := w.index.liveFiles()
-	need := w.measure() + bytes
-	if len(w.spares) == 0 {
-		if err := w.allocate(); err != nil {
-			return err
-		}
-	}
-	if err := w.enlarge(&w.spares[0], need); err != nil {
+	live, headBytes := w.index.liveFiles(), w.index.headBytes()
+	w.spares.measure(headBytes)
+	s, err := w.spares.prepare(headBytes + bytes)
+	if err != nil {
 		return err
 	}
-	s := w.spares[0]
-	w.copyOnWrite = vfs.RewritingOf(s.handle) == vfs.AlwaysCopied
 	f := &file{handle: s.handle, sequence: w.nextSequence(), capacity: s.size}
 	f.incarnation = w.options.Incarnation()
 	f.path, f.seed = w.dir.logPath(f.sequence), seedOf(f.incarnation)
 	head := w.encodeHead(f, live)
-	if err := w.writeHead(s, head); err != nil {
+	if err := w.spares.writeHead(s, head); err != nil {
 		return err
 	}
 	if err := w.dir.publish(s.path, f.path); err != nil {
 		if _, missing := w.dir.fsys.Stat(s.path); !vfs.IsNotExist(err) || !vfs.IsNotExist(missing) {
 			return w.dir.fail(err)
 		}
-		w.spares = w.spares[1:]
-		if err := w.replaceRemoved(s.handle); err != nil {
+		w.spares.take()
+		if err := w.spares.replaceRemoved(s.handle); err != nil {
 			return err
 		}
 		return w.start(bytes)
 	}
-	w.spares = w.spares[1:]
+	w.spares.take()
 	w.frame++
 	w.durable = w.frame
 	f.end = alignUp(int64(len(head)), alignment)
@@ -79,15 +73,15 @@ func (w *WAL) nextSequence() uint64 {
 }
 
 // writeHead writes the head into a spare and syncs it. A full disk leaves the spare a spare.
-func (w *WAL) writeHead(s spare, head []byte) error {
+func (p *sparePool) writeHead(s spare, head []byte) error {
 	padded := make([]byte, alignUp(int64(len(head)), pageSize))
 	copy(padded, head)
 	write := func() error {
 		_, err := s.handle.WriteAt(padded, 0)
 		return err
 	}
-	if err := w.writeInPlace(write, true); err != nil {
+	if err := p.writeInPlace(write, true); err != nil {
 		return fmt.Errorf("write head of %s: %w", s.path, err)
 	}
-	return w.dir.checkSync("head of "+s.path, s.handle.Sync())
+	return p.dir.checkSync("head of "+s.path, s.handle.Sync())
 }

@@ -113,8 +113,8 @@ func (w *WAL) Abandon(sequence uint32) error {
 	if err := w.Sync(); err != nil || f == nil {
 		return err
 	}
-	if w.ready() <= reserveSpares { // The file does not return as a spare.
-		if err := w.allocate(); err != nil {
+	if w.spares.ready() <= reserveSpares { // The file does not return as a spare.
+		if err := w.spares.allocate(); err != nil {
 			return err
 		}
 	}
@@ -141,7 +141,7 @@ func (w *WAL) recreate(f *file) error {
 	if err != nil {
 		return err
 	}
-	name := w.sparePath()
+	name := w.spares.nextPath()
 	handle, err := w.dir.fsys.Create(name)
 	if err != nil {
 		return err
@@ -151,7 +151,7 @@ func (w *WAL) recreate(f *file) error {
 		err = errors.Join(handle.Truncate(size), handle.Sync()) // A replay takes a shorter file for a cut one.
 	}
 	if err != nil {
-		return errors.Join(err, w.discard(spare{handle: handle, path: name}))
+		return errors.Join(err, w.spares.discard(spare{handle: handle, path: name}))
 	}
 	_ = f.handle.Close() // Its frames are in the copy.
 	if w.stale[f.handle] {

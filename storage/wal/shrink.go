@@ -25,60 +25,57 @@ func (w *WAL) MakeRoom() error {
 	if w.dir.failed != nil {
 		return w.dir.failed
 	}
-	if err := w.trim(w.wantedSpares()); err != nil {
+	if err := w.spares.trim(w.spares.wanted()); err != nil {
 		return err
 	}
-	w.shrunk = true
-	if err := w.resizeSpares(); err != nil {
+	w.spares.shrunk = true
+	if err := w.spares.resize(w.index.headBytes()); err != nil {
 		return err
 	}
 	return w.Maintain()
 }
 
-// wantedSpares returns how many spares the log allocates ahead.
-func (w *WAL) wantedSpares() int {
-	if w.shrunk {
-		return max(shrunkSpares, w.options.Spares)
+// wanted returns how many spares the log allocates ahead.
+func (p *sparePool) wanted() int {
+	if p.shrunk {
+		return max(shrunkSpares, p.minSpares)
 	}
-	return w.options.Spares
+	return p.minSpares
 }
 
 // resumeShrunk keeps the small spares of an earlier process small.
-func (w *WAL) resumeShrunk() {
-	w.shrunk = w.options.Keeper != nil && len(w.spares) > 0
-	for _, s := range w.spares {
-		info, err := w.dir.fsys.Stat(s.path)
-		w.shrunk = w.shrunk && err == nil && info.Size <= w.fileBytes/2 // secureAll reports the error
+func (p *sparePool) resumeShrunk() {
+	p.shrunk = len(p.files) > 0
+	for _, s := range p.files {
+		info, err := p.dir.fsys.Stat(s.path)
+		p.shrunk = p.shrunk && err == nil && info.Size <= p.fileBytes/2 // secureAll reports the error
 	}
 }
 
 // maybeRegrow undoes MakeRoom if the disk has space.
 func (w *WAL) maybeRegrow() error {
-	if !w.shrunk {
+	if !w.spares.shrunk || !w.dir.hasFree(w.Lacks()) {
 		return nil
 	}
-	if space, err := w.dir.fsys.Free(w.dir.path); err != nil || space.Free < w.Lacks() {
-		return nil // the janitor reports the error
-	}
-	w.shrunk = false
-	if err := w.trim(w.options.Spares); err != nil {
+	w.spares.shrunk = false
+	if err := w.spares.trim(w.options.Spares); err != nil {
 		return err
 	}
-	return w.resizeSpares()
+	return w.spares.resize(w.index.headBytes())
 }
 
-// resizeSpares gives the spares the usual size, as far as there is space.
-func (w *WAL) resizeSpares() (err error) {
-	w.measure()
-	spares := w.spares
-	w.spares = nil
+// resize gives the spares the usual size, as far as there is space.
+func (p *sparePool) resize(head int64) (err error) {
+	p.measure(head)
+	spares := p.files
+	p.files = nil
 	for _, s := range spares {
-		if err == nil && s.size != w.usual {
-			if s.size, err = w.secure(s.handle, s.path); err != nil {
-				err = w.dir.fail(fmt.Errorf("resize %s: %w", s.path, err))
+		if err == nil && s.size != p.usual {
+			if s.size, err = p.secure(s.handle, s.path); err != nil {
+				err = p.dir.fail(fmt.Errorf("resize %s: %w", s.path, err))
 			}
 		}
-		w.keep(s)
+		p.insert(s)
 	}
 	return err
 }
@@ -86,17 +83,17 @@ func (w *WAL) resizeSpares() (err error) {
 // restoreReserve makes up for the files that the keeper wants, so that the log takes entries, also in its
 // next file. Without entries no topic could be deleted.
 func (w *WAL) restoreReserve() error {
-	own := w.ready()
+	own := w.spares.ready()
 	for _, f := range w.index.files {
-		if !f.wanted && f.capacity >= w.least {
+		if !f.wanted && f.capacity >= w.spares.least {
 			own++
 		}
 	}
-	holds := own > reserveSpares && w.ready()+w.dead() >= reserveSpares
-	if holds || w.options.Keeper == nil || w.checkFreeSpace() != nil {
+	holds := own > reserveSpares && w.spares.ready()+w.dead() >= reserveSpares
+	if holds || w.options.Keeper == nil || w.spares.checkFreeSpace() != nil {
 		return nil
 	}
-	if err := w.allocate(); !errors.Is(err, ErrNoSpace) {
+	if err := w.spares.allocate(); !errors.Is(err, ErrNoSpace) {
 		return err
 	}
 	return w.MakeRoom()
@@ -105,10 +102,10 @@ func (w *WAL) restoreReserve() error {
 // Lacks returns the free space that the log needs to complete its spares, or 0 if they are complete.
 func (w *WAL) Lacks() int64 {
 	switch {
-	case w.shrunk:
-		return regrowFiles * w.fileBytes
-	case w.ready()+w.dead() < w.options.Spares:
-		return w.usual
+	case w.spares.shrunk:
+		return regrowFiles * w.spares.fileBytes
+	case w.spares.ready()+w.dead() < w.options.Spares:
+		return w.spares.usual
 	}
 	return 0
 }

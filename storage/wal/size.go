@@ -1,9 +1,7 @@
 package wal
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -13,38 +11,30 @@ import (
 // each file really has on the disk. The usual size is what files are brought to when there is space for it;
 // where there is none, the log works on with the files that it has.
 
-// measure computes the sizes that depend on the groups, and returns the space that the head takes in a file.
+// measure computes the sizes that depend on the space that the head takes in a file.
 //
 // A usual file has space for four heads, or the log would spend its time writing heads. One with space for
 // two is still good for the reserve: besides its head it takes new checkpoints of all groups, and heads may
 // grow by as much until the next file is started.
-func (w *WAL) measure() (head int64) {
-	head = alignUp(headPosition+w.index.planHead(w.index.liveFiles()).bytes, alignment)
-	size := w.fileBytes
-	if w.shrunk {
+func (p *sparePool) measure(head int64) {
+	size := p.fileBytes
+	if p.shrunk {
 		size /= shrunkShare
 	}
-	w.usual = alignUp(max(size, min(4*head, maxFileBytes)), pageSize)
-	w.least = min(alignUp(2*head, pageSize), w.usual)
-	return head
-}
-
-// keep adds a spare. The largest come first, and among equals those that wait longest.
-func (w *WAL) keep(s spare) {
-	w.spares = append(w.spares, s)
-	slices.SortStableFunc(w.spares, func(a, b spare) int { return cmp.Compare(b.size, a.size) })
+	p.usual = alignUp(max(size, min(4*head, maxFileBytes)), pageSize)
+	p.least = min(alignUp(2*head, pageSize), p.usual)
 }
 
 // enlarge gives a spare the usual size if there is space for that, and the size that is needed in any case.
-func (w *WAL) enlarge(s *spare, need int64) error {
+func (p *sparePool) enlarge(s *spare, need int64) error {
 	need = alignUp(need, pageSize)
-	for _, size := range []int64{max(w.usual, need), need} {
+	for _, size := range []int64{max(p.usual, need), need} {
 		if s.size >= size {
 			return nil
 		}
 		grown, err := grow(s.handle, s.size, size)
 		if err != nil {
-			return w.dir.fail(fmt.Errorf("enlarge %s: %w", s.path, err))
+			return p.dir.fail(fmt.Errorf("enlarge %s: %w", s.path, err))
 		}
 		s.size = grown
 	}
@@ -69,25 +59,25 @@ func grow(handle vfs.File, from, to int64) (int64, error) {
 
 // secure brings a file without content that matters to the usual size, if there is space, and returns how
 // much of it is allocated.
-func (w *WAL) secure(handle vfs.File, name string) (int64, error) {
-	size, err := w.filled(handle, name)
+func (p *sparePool) secure(handle vfs.File, name string) (int64, error) {
+	size, err := p.filled(handle, name)
 	if err != nil {
 		return 0, err
 	}
-	if size > w.usual {
-		return w.usual, handle.Truncate(w.usual)
+	if size > p.usual {
+		return p.usual, handle.Truncate(p.usual)
 	}
-	if size == w.usual {
+	if size == p.usual {
 		return size, nil
 	}
-	return grow(handle, size, w.usual)
+	return grow(handle, size, p.usual)
 }
 
 // filled returns the size of a file after filling its holes: it may have come from a backup that omits zeros.
 // If there is no space for that it counts as empty. A file without holes is not touched: some file systems
 // require as much free space as the whole file to allocate blocks that are already there.
-func (w *WAL) filled(handle vfs.File, name string) (int64, error) {
-	info, err := w.dir.fsys.Stat(name)
+func (p *sparePool) filled(handle vfs.File, name string) (int64, error) {
+	info, err := p.dir.fsys.Stat(name)
 	if vfs.IsNotExist(err) { // The file is replaced when it is to be renamed.
 		return handle.Size()
 	}
@@ -105,23 +95,22 @@ func (w *WAL) filled(handle vfs.File, name string) (int64, error) {
 
 // secureAll determines the real size on the disk of the files that earlier processes left. Needed files keep
 // their size.
-func (w *WAL) secureAll() error {
-	w.measure()
-	spares := w.spares
-	w.spares = nil
+func (p *sparePool) secureAll(needed map[uint32]*file) error {
+	spares := p.files
+	p.files = nil
 	for i, s := range spares {
 		var err error
-		if s.size, err = w.secure(s.handle, s.path); err != nil {
-			w.spares = append(w.spares, spares[i:]...) // to be closed
+		if s.size, err = p.secure(s.handle, s.path); err != nil {
+			p.files = append(p.files, spares[i:]...) // to be closed
 			return fmt.Errorf("allocate %s: %w", s.path, err)
 		}
-		w.keep(s)
+		p.insert(s)
 	}
-	for _, f := range w.index.files {
+	for _, f := range needed {
 		var err error
-		if f.capacity, err = w.filled(f.handle, f.path); err != nil {
+		if f.capacity, err = p.filled(f.handle, f.path); err != nil {
 			return fmt.Errorf("allocate %s: %w", f.path, err)
 		}
 	}
-	return w.dropCopyOnWriteSpares()
+	return p.dropCopyOnWrite()
 }

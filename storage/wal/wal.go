@@ -15,21 +15,15 @@ type WAL struct {
 	dir     directory
 	options Options
 
-	index       entryIndex
-	current     *file    // takes the frames
-	spares      []spare  // largest first
-	fileBytes   int64    // size that files have grown to, see growth.go
-	usual       int64    // size of a new file, see size.go
-	least       int64    // size below which a file is no part of the reserve
-	copyOnWrite bool     // to overwrite a file takes new space, see copy_on_write.go
-	shrunk      bool     // new files are small, see shrink.go
-	version     uint32   // of new files; see migrate
-	notices     []notice // for the keeper, by ascending frame
+	index   entryIndex
+	current *file // takes the frames
+	spares  sparePool
+	version uint32   // of new files; see migrate
+	notices []notice // for the keeper, by ascending frame
 
-	frame    uint64 // sequence of the last frame written
-	durable  uint64 // sequence of the last frame known to be durable
-	nextName uint64 // sequence for the next spare file's name
-	written  int64  // bytes of frames since Open
+	frame   uint64 // sequence of the last frame written
+	durable uint64 // sequence of the last frame known to be durable
+	written int64  // bytes of frames since Open
 
 	stale map[vfs.File]bool // see erase.go
 
@@ -57,7 +51,7 @@ func (w *WAL) Append(updates []Update) error {
 	}
 	position := w.current.end
 	write := func() error { return w.writeFrame(updates) }
-	if err := w.writeInPlace(write, w.plan.entries == 0); err != nil {
+	if err := w.spares.writeInPlace(write, w.plan.entries == 0); err != nil {
 		// A part of the frame may be there. Another one in its place, under the same number, could be torn by a
 		// crash so that both make one; the next file has checksums of its own.
 		w.current.capacity = w.current.end
@@ -104,7 +98,7 @@ func (w *WAL) Close() error {
 func (w *WAL) closeFiles() {
 	w.closePipeline()
 	w.index.closeFiles()
-	for _, s := range w.spares {
+	for _, s := range w.spares.files {
 		_ = s.handle.Close()
 	}
 	if w.dir.names != nil {
