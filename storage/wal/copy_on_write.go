@@ -45,7 +45,8 @@ func (p *sparePool) checkFreeSpace() error {
 	if err != nil || space.Free >= 2*max(p.usual, p.fullBytes) {
 		return nil // a disk that cannot say is found out when it is written to
 	}
-	return fmt.Errorf("%w: each write takes new space, and %s has only %d bytes", ErrNoSpace, p.dir.path, space.Free)
+	return fmt.Errorf("%w: each write takes new space, and %s has only %d bytes",
+		ErrNoSpace, p.dir.path, space.Free)
 }
 
 // Rewriting tells how the file system overwrites the files of the log: whether the reserve for a full disk

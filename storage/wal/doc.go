@@ -6,6 +6,20 @@
 // entries, does not retry after a failed write or sync, and does not delete files that it did not name
 // itself. Imported by the other packages under storage and by raftactor, which shares its types.
 //
+// # Parts
+//
+// WAL decides in which order files are started, synced and given up (roll.go, reserve.go). Its parts own the
+// state, and none of them knows the WAL:
+//
+//	directory     directory.go      the names of the files, and the first failed write or sync
+//	entryIndex    index.go          the groups, and the count of live entries in each file
+//	frameWriter   frame_writer.go   the numbers and the digest of the frames
+//	sparePool     spares.go         the spare files, and the size of new files
+//	syncPipeline  sync_pipeline.go  the descriptors of pipelined fsyncs
+//	noticeQueue   keeper.go         what the keeper learns when a frame is durable
+//
+// A replay (recovery.go) builds an entryIndex from a directory, for Open or for Inspect.
+//
 // # On-disk format
 //
 // A log is a directory of files <sequence>.wal, and of <sequence>.spare files that wait to be used again.

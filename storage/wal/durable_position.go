@@ -73,23 +73,25 @@ func (d *directory) missing(format string, values ...any) error {
 	return &MissingError{Dir: d.path, Reason: fmt.Sprintf(format, values...)}
 }
 
-// recordPosition passes the durable position to the owner, before anything relies on it.
+// recordPosition passes the durable position to the owner, before anything relies on it. All frames must
+// be synced.
 func (w *WAL) recordPosition() error {
-	w.publishDurable()
+	w.markDurable(w.writer.frame)
 	if w.options.RecordPosition == nil {
 		return nil
 	}
-	position := DurablePosition{File: w.current.sequence, Incarnation: w.current.incarnation, Frame: w.durable}
+	position := DurablePosition{w.current.sequence, w.current.incarnation, w.writer.durable}
 	if err := w.options.RecordPosition(position); err != nil {
 		return w.dir.fail(fmt.Errorf("record how far the log is durable: %w", err))
 	}
 	return nil
 }
 
-// publishDurable stores the number of the last durable frame in Options.Durable, and notifies the keeper.
-func (w *WAL) publishDurable() {
-	w.notifyKeeper()
+// markDurable notes that a frame is durable, notifies the keeper, and stores the number in Options.Durable.
+func (w *WAL) markDurable(frame uint64) {
+	w.writer.durable = frame
+	w.notices.deliver(frame)
 	if w.options.Durable != nil {
-		w.options.Durable.Store(w.durable)
+		w.options.Durable.Store(frame)
 	}
 }

@@ -1,7 +1,5 @@
 package wal
 
-import "fmt"
-
 const (
 	voteSize      = 8
 	hardStateSize = recordHeaderSize + voteSize
@@ -26,61 +24,6 @@ type encoder struct {
 	from    int      // where the part of buffer begins that is in no vector yet
 	seed    uint32
 	frame   uint32
-}
-
-// writeFrame writes the updates that were planned last at the end of the current file. There must be space.
-func (w *WAL) writeFrame(updates []Update) error {
-	f, e := w.current, &w.encoder
-	header := frameHeader{
-		incarnation: f.incarnation,
-		sequence:    w.frame + 1,
-		durable:     w.durable,
-		length:      uint64(w.plan.bytes - frameHeaderSize),
-		records:     w.plan.records,
-		digest:      w.digest + w.plan.digest,
-	}
-	e.begin(header, f.seed, w.plan.inline)
-	for i := range updates {
-		e.update(&updates[i])
-	}
-	if got := e.bytes(); got != w.plan.bytes || f.end+got >= 1<<32 {
-		panic(fmt.Sprintf("BUG: got a frame of %d bytes at %d, want %d before 4 GiB",
-			got, f.end, w.plan.bytes))
-	}
-	e.finish(header, f.end+w.plan.bytes)
-	err := w.writeVectors(e.vectors)
-	e.release()
-	if err != nil {
-		return fmt.Errorf("write %d bytes to %s at %d: %w", w.plan.bytes, f.path, f.end, err)
-	}
-	f.end = alignUp(f.end+w.plan.bytes, alignment)
-	w.frame++
-	w.digest = header.digest
-	w.written += w.plan.bytes
-	return nil
-}
-
-// writeBackBytes is how much of a large frame is written before the disk is told to begin with it.
-const writeBackBytes = 1 << 20
-
-// writeVectors writes a frame at the end of the current file. The disk takes the first parts of a large frame
-// while the later ones are still being copied to the page cache.
-func (w *WAL) writeVectors(vectors [][]byte) error {
-	f := w.current
-	for at := f.end; ; {
-		n, size := 0, int64(0)
-		for ; n < len(vectors) && (size < writeBackBytes || n == len(vectors)-1); n++ {
-			size += int64(len(vectors[n]))
-		}
-		if _, err := f.handle.WritevAt(vectors[:n], at); err != nil || n == len(vectors) {
-			return err
-		}
-		from, to := at&^(pageSize-1), (at+size)&^(pageSize-1)
-		if err := f.handle.WriteBack(from, to-from); err != nil {
-			return w.dir.fail(err) // the next fsync need not report the loss again
-		}
-		vectors, at = vectors[n:], at+size
-	}
 }
 
 // begin starts a frame whose headers and small payloads take inline bytes.

@@ -19,16 +19,23 @@ type file struct {
 	path                  string
 	sequence, incarnation uint64
 	seed                  uint32
-	version               uint32          // as it was read
-	owner                 [ownerSize]byte // as it was read
-	capacity              int64           // bytes allocated
-	end                   int64           // of the valid part; in the newest file the next frame goes there
-	live                  int             // live entries in it, and those that a Loader has still to read
-	wanted                bool            // the keeper gets it when it has no live entries
-	abandoned             bool            // it is damaged; see Abandon
-	references            bool            // some of its entries refer to data outside of the log
-	startSize             int64           // fileHeader.size
-	flips                 []int64         // positions, in bits, that a replay has corrected
+	version               uint32
+	owner                 [ownerSize]byte
+	capacity              int64   // bytes allocated
+	end                   int64   // of the valid part; in the newest file the next frame goes there
+	live                  int     // live entries in it, and those that a Loader has still to read
+	wanted                bool    // the keeper gets it when it has no live entries
+	abandoned             bool    // it is damaged; see Abandon
+	references            bool    // some of its entries refer to data outside of the log
+	startSize             int64   // fileHeader.size
+	flips                 []int64 // positions, in bits, that a replay has corrected
+}
+
+// newFile returns a file that is to be written, with a new incarnation and no handle yet.
+func newFile(sequence uint64, version uint32, o Options) *file {
+	f := &file{sequence: sequence, incarnation: o.Incarnation(), version: version, owner: o.Owner}
+	f.seed = seedOf(f.incarnation)
+	return f
 }
 
 func fileName(sequence uint64, suffix string) string { return fmt.Sprintf("%010d%s", sequence, suffix) }

@@ -24,39 +24,26 @@ type liveFile struct {
 }
 
 // encodeHead returns the start of a new file: its header and one frame with the state of everything.
-func (w *WAL) encodeHead(f *file, live []*file) []byte {
-	p := w.index.planHead(live)
+func (w *frameWriter) encodeHead(f *file, x *entryIndex, live []*file) []byte {
+	p := x.planHead(live)
 	b := make([]byte, 0, headPosition+p.bytes)
-	header := fileHeader{w.version, f.sequence, f.incarnation, w.options.Owner, f.capacity}.encode()
-	b = append(b, header[:]...)
-	b = b[:headPosition+frameHeaderSize]
-	frame := frameHeader{
-		incarnation: f.incarnation,
-		sequence:    w.frame + 1,
-		durable:     w.durable,
-		length:      uint64(p.bytes - frameHeaderSize),
-		records:     p.records,
-		flags:       flagHead,
-		digest:      w.digest,
-	}
-	add := func(h recordHeader, payload []byte) {
-		h.length, h.frame = uint32(len(payload)), uint32(frame.sequence)
-		at := len(b)
-		b = b[:at+recordHeaderSize]
-		h.encode(b[at:], f.seed, payload, Sum{})
-		b = append(b, payload...)
-	}
+	header := fileHeader{f.version, f.sequence, f.incarnation, f.owner, f.capacity}.encode()
+	frame := w.nextHeader(f, &p)
+	frame.flags = flagHead
+	e := encoder{buffer: append(b, header[:]...)[:headPosition+frameHeaderSize]}
+	e.seed, e.frame = f.seed, uint32(frame.sequence)
 	for _, l := range live {
 		payload := little.AppendUint64(nil, l.incarnation)
-		add(recordHeader{kind: kindLiveFile, index: l.sequence}, little.AppendUint64(payload, uint64(l.end)))
+		e.small(recordHeader{kind: kindLiveFile, index: l.sequence}, little.AppendUint64(payload, uint64(l.end)))
 	}
 	var scratch []byte
-	for _, id := range w.index.ids() {
-		g := w.index.groups[id]
+	for _, id := range x.ids() {
+		g := x.groups[id]
 		scratch = appendState(scratch[:0], g)
 		h := recordHeader{kind: kindState, group: id, term: g.checkpoint.Term, index: g.checkpoint.Index}
-		add(h, scratch)
+		e.small(h, scratch)
 	}
+	b = e.buffer
 	frame.confirmation = confirmationOf(b[headPosition:])
 	frame.encode(b[headPosition:])
 	return b

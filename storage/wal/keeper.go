@@ -47,24 +47,28 @@ func (f *file) offer(k Keeper, position int64, group GroupID, data []byte) {
 	}
 }
 
-// noteForKeeper queues a notice about the last frame.
-func (w *WAL) noteForKeeper(n notice) {
-	if w.options.Keeper != nil {
-		n.frame = w.frame
-		w.notices = append(w.notices, n)
+// noticeQueue holds notices back until their frames are durable. Without a keeper it stays empty.
+type noticeQueue struct {
+	keeper  Keeper
+	waiting []notice // by ascending frame
+}
+
+func (q *noticeQueue) add(n notice) {
+	if q.keeper != nil {
+		q.waiting = append(q.waiting, n)
 	}
 }
 
-// notifyKeeper delivers the notices of durable frames.
-func (w *WAL) notifyKeeper() {
-	for len(w.notices) > 0 && w.notices[0].frame <= w.durable {
-		if n := w.notices[0]; n.removed {
-			w.options.Keeper.Removed(n.group)
+// deliver gives the keeper the notices of the frames up to durable.
+func (q *noticeQueue) deliver(durable uint64) {
+	for len(q.waiting) > 0 && q.waiting[0].frame <= durable {
+		if n := q.waiting[0]; n.removed {
+			q.keeper.Removed(n.group)
 		} else {
-			w.options.Keeper.Checkpointed(n.group, n.machine)
+			q.keeper.Checkpointed(n.group, n.machine)
 		}
-		w.notices[0] = notice{}
-		w.notices = w.notices[1:]
+		q.waiting[0] = notice{}
+		q.waiting = q.waiting[1:]
 	}
 }
 

@@ -16,20 +16,16 @@ import (
 // with a *[MissingError], the log of a newer program with [ErrNewerFormat], and a new log on a full disk with
 // [ErrNoSpace]. Nobody else may use dir at the same time.
 func Open(fsys vfs.FS, dir string, o Options) (*WAL, error) {
-	w := newWAL(fsys, dir, o)
+	o = o.withDefaults(dir)
+	w := &WAL{options: o, dir: directory{fsys: fsys, path: dir}, index: newEntryIndex()}
+	w.writer.dir, w.notices.keeper = &w.dir, o.Keeper
+	w.spares = sparePool{dir: &w.dir, minSpares: o.Spares, fullBytes: o.FileBytes, fileBytes: o.InitialFileBytes}
 	err := w.open()
 	if err == nil {
 		return w, nil
 	}
 	w.closeFiles()
 	return nil, fmt.Errorf("open write-ahead log: %w", err)
-}
-
-func newWAL(fsys vfs.FS, dir string, o Options) *WAL {
-	o = o.withDefaults(dir)
-	w := &WAL{dir: directory{fsys: fsys, path: dir}, options: o, index: newEntryIndex()}
-	w.spares = sparePool{dir: &w.dir, minSpares: o.Spares, fullBytes: o.FileBytes, fileBytes: o.InitialFileBytes}
-	return w
 }
 
 func (w *WAL) open() error {
@@ -68,9 +64,7 @@ func (w *WAL) open() error {
 	if err := w.spares.resumeGrowth(w.current); err != nil {
 		return err
 	}
-	if w.options.Keeper != nil {
-		w.spares.resumeShrunk()
-	}
+	w.spares.resumeShrunk(w.options.Keeper != nil)
 	w.spares.measure(w.index.headBytes())
 	if err := w.retire(logs); err != nil {
 		return err
@@ -98,7 +92,7 @@ func (w *WAL) recover(sequence uint64) error {
 	r := newRecovery(&w.dir, w.options, false)
 	err := r.run(sequence, w.dir.logPath(sequence))
 	w.index, w.current, w.skipped, w.dropped = r.index, r.newest, r.skipped, r.dropped
-	w.frame, w.durable, w.digest = r.frame, r.frame, r.index.digest()
+	w.writer.frame, w.writer.durable, w.writer.digest = r.frame, r.frame, r.index.digest()
 	return cmp.Or(err, r.refusal)
 }
 

@@ -314,7 +314,8 @@ func (r *recovery) apply(rec record) {
 			r.refuse(r.newest.corrupt(rec.position, "bad hard state"))
 			return
 		}
-		r.index.group(rec.group).hard = HardState{Term: rec.term, Vote: little.Uint64(rec.payload), Commit: rec.index}
+		vote := little.Uint64(rec.payload)
+		r.index.group(rec.group).hard = HardState{Term: rec.term, Vote: vote, Commit: rec.index}
 	case kindConfState:
 		r.index.group(rec.group).conf = clone(rec.payload)
 	case kindCheckpoint:

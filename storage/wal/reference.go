@@ -155,8 +155,9 @@ func (w *WAL) migrate() error {
 // that the owners of the other files may truncate them. A group whose data is damaged keeps its references,
 // and gets the error from Load.
 func (w *WAL) inlineReferences() error {
+	mayRefer := func(r ref) bool { return w.index.files[r.file].references }
 	for _, id := range w.index.ids() {
-		if !slices.ContainsFunc(w.index.groups[id].live(), func(r ref) bool { return w.index.files[r.file].references }) {
+		if !slices.ContainsFunc(w.index.groups[id].live(), mayRefer) {
 			continue
 		}
 		state, _, err := w.Load(id)

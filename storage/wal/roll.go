@@ -30,10 +30,9 @@ func (w *WAL) start(bytes int64) error {
 	if err != nil {
 		return err
 	}
-	f := &file{handle: s.handle, sequence: w.nextSequence(), capacity: s.size}
-	f.incarnation = w.options.Incarnation()
-	f.path, f.seed = w.dir.logPath(f.sequence), seedOf(f.incarnation)
-	head := w.encodeHead(f, live)
+	f := newFile(w.nextSequence(), w.version, w.options)
+	f.handle, f.path, f.capacity = s.handle, w.dir.logPath(f.sequence), s.size
+	head := w.writer.encodeHead(f, &w.index, live)
 	if err := w.spares.writeHead(s, head); err != nil {
 		return err
 	}
@@ -48,13 +47,11 @@ func (w *WAL) start(bytes int64) error {
 		return w.start(bytes)
 	}
 	w.spares.take()
-	w.frame++
-	w.durable = w.frame
-	f.end = alignUp(int64(len(head)), alignment)
+	w.writer.advance(f, int64(len(head)))
 	w.current = f
 	w.index.files[uint32(f.sequence)] = f
 	w.replayFiles.publish(live, f)
-	w.openPipeline()
+	w.pipeline.open(w.dir.fsys, f.path, w.options.Syncs)
 	if err := w.recordPosition(); err != nil {
 		return err
 	}

@@ -44,8 +44,8 @@ func (p *sparePool) wanted() int {
 }
 
 // resumeShrunk keeps the small spares of an earlier process small.
-func (p *sparePool) resumeShrunk() {
-	p.shrunk = len(p.files) > 0
+func (p *sparePool) resumeShrunk(hasKeeper bool) {
+	p.shrunk = hasKeeper && len(p.files) > 0
 	for _, s := range p.files {
 		info, err := p.dir.fsys.Stat(s.path)
 		p.shrunk = p.shrunk && err == nil && info.Size <= p.fileBytes/2 // secureAll reports the error

@@ -15,8 +15,8 @@ type Stats struct {
 // Stats returns the present figures. It looks at every group.
 func (w *WAL) Stats() Stats {
 	s := Stats{
-		Written: w.written, Spares: len(w.spares.files), Groups: len(w.index.groups), FileBytes: w.spares.usual,
-		Lacks: w.Lacks(),
+		Written: w.writer.written, Spares: len(w.spares.files), Groups: len(w.index.groups),
+		FileBytes: w.spares.usual, Lacks: w.Lacks(),
 	}
 	for _, f := range w.index.files {
 		if f.live > 0 || f == w.current {

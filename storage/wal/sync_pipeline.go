@@ -31,7 +31,7 @@ func (s *PipelinedSync) Run() {
 	s.ran = true
 }
 
-// syncPipeline holds the file descriptors for pipelined fsyncs.
+// syncPipeline holds the file descriptors for pipelined fsyncs. No two syncs share one.
 type syncPipeline struct {
 	idle []vfs.File // of the current file
 	busy []*PipelinedSync
@@ -40,73 +40,84 @@ type syncPipeline struct {
 // BeginSync returns a pipelined fsync of everything appended so far. It returns nil if Options.Syncs of them
 // are running. Sync works in that case too.
 func (w *WAL) BeginSync() *PipelinedSync {
-	last := len(w.syncPipeline.idle) - 1
-	if last < 0 || w.dir.failed != nil {
+	if w.dir.failed != nil {
 		return nil
 	}
-	s := &PipelinedSync{file: w.current, handle: w.syncPipeline.idle[last], frame: w.frame}
-	w.syncPipeline.idle = w.syncPipeline.idle[:last]
-	w.syncPipeline.busy = append(w.syncPipeline.busy, s)
-	return s
+	return w.pipeline.begin(w.current, w.writer.frame)
 }
 
 // EndSync takes back a sync. One that has not run to its end changes nothing. After an error the log has
 // failed, even if another sync has made the same frames durable.
 func (w *WAL) EndSync(s *PipelinedSync) error {
-	i := slices.Index(w.syncPipeline.busy, s)
-	if i < 0 {
-		return w.dir.failed // closed
-	}
-	w.syncPipeline.busy = slices.Delete(w.syncPipeline.busy, i, i+1)
-	if s.file == w.current {
-		w.syncPipeline.idle = append(w.syncPipeline.idle, s.handle)
-	} else {
-		_ = s.handle.Close() // what matters is synced
-	}
-	if w.dir.failed != nil {
+	if !w.pipeline.end(s, w.current) || w.dir.failed != nil {
 		return w.dir.failed
 	}
 	if s.err != nil {
 		return w.dir.checkSync(s.file.path, s.err)
 	}
-	if s.ran && s.frame > w.durable {
-		w.durable = s.frame
-		w.publishDurable()
+	if s.ran && s.frame > w.writer.durable {
+		w.markDurable(s.frame)
 	}
 	return nil
 }
 
 // Frame returns the number of the last appended frame.
-func (w *WAL) Frame() uint64 { return w.frame }
+func (w *WAL) Frame() uint64 { return w.writer.frame }
 
 // Durable returns the number of the last durable frame. All earlier frames are durable too.
-func (w *WAL) Durable() uint64 { return w.durable }
+func (w *WAL) Durable() uint64 { return w.writer.durable }
 
-// openPipeline opens the descriptors for pipelined fsyncs of the new current file, before any frame that they
-// cover is written. It opens fewer if the process runs out of descriptors.
-func (w *WAL) openPipeline() {
-	w.closeIdle()
-	for range w.options.Syncs {
-		handle, err := w.dir.fsys.OpenReadWrite(w.current.path)
+// open opens the descriptors for pipelined fsyncs of the new current file, before any frame that they cover
+// is written. It opens fewer if the process runs out of descriptors.
+func (p *syncPipeline) open(fsys vfs.FS, name string, count int) {
+	p.closeIdle()
+	for range count {
+		handle, err := fsys.OpenReadWrite(name)
 		if err != nil {
 			return
 		}
-		w.syncPipeline.idle = append(w.syncPipeline.idle, handle)
+		p.idle = append(p.idle, handle)
 	}
 }
 
-func (w *WAL) closeIdle() {
-	for _, handle := range w.syncPipeline.idle {
+// begin returns a sync of the frames of f up to frame, or nil if no descriptor is idle.
+func (p *syncPipeline) begin(f *file, frame uint64) *PipelinedSync {
+	last := len(p.idle) - 1
+	if last < 0 {
+		return nil
+	}
+	s := &PipelinedSync{file: f, handle: p.idle[last], frame: frame}
+	p.idle, p.busy = p.idle[:last], append(p.busy, s)
+	return s
+}
+
+// end takes back the descriptor of a sync. It returns false if the pipeline was closed meanwhile.
+func (p *syncPipeline) end(s *PipelinedSync, current *file) bool {
+	i := slices.Index(p.busy, s)
+	if i < 0 {
+		return false
+	}
+	p.busy = slices.Delete(p.busy, i, i+1)
+	if s.file == current {
+		p.idle = append(p.idle, s.handle)
+	} else {
+		_ = s.handle.Close() // what matters is synced
+	}
+	return true
+}
+
+func (p *syncPipeline) closeIdle() {
+	for _, handle := range p.idle {
 		_ = handle.Close() // nothing was written through it
 	}
-	w.syncPipeline.idle = nil
+	p.idle = nil
 }
 
-// closePipeline closes all files for syncs. None may run any more.
-func (w *WAL) closePipeline() {
-	w.closeIdle()
-	for _, s := range w.syncPipeline.busy {
+// close closes all files for syncs. None may run any more.
+func (p *syncPipeline) close() {
+	p.closeIdle()
+	for _, s := range p.busy {
 		_ = s.handle.Close()
 	}
-	w.syncPipeline.busy = nil
+	p.busy = nil
 }

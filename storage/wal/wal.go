@@ -8,29 +8,21 @@ import (
 
 // WAL is an open log. It has one owner; no two of its methods may run at the same time.
 type WAL struct {
-	digest  uint64          // of the last frame
-	skipped []*CorruptError // see Skipped
-	dropped int64           // see Dropped
-
-	dir     directory
 	options Options
+	current *file  // takes the frames
+	version uint32 // of new files; see migrate
 
-	index   entryIndex
-	current *file // takes the frames
-	spares  sparePool
-	version uint32   // of new files; see migrate
-	notices []notice // for the keeper, by ascending frame
+	dir         directory
+	index       entryIndex
+	writer      frameWriter
+	spares      sparePool
+	pipeline    syncPipeline
+	notices     noticeQueue
+	replayFiles ReplayFiles
 
-	frame   uint64 // sequence of the last frame written
-	durable uint64 // sequence of the last frame known to be durable
-	written int64  // bytes of frames since Open
-
-	stale map[vfs.File]bool // see erase.go
-
-	replayFiles  ReplayFiles
-	syncPipeline syncPipeline
-	plan         plan
-	encoder      encoder
+	skipped []*CorruptError   // see Skipped
+	dropped int64             // see Dropped
+	stale   map[vfs.File]bool // see erase.go
 }
 
 // Append writes updates as one frame, with one vectored write, not yet durable. It returns an
@@ -43,15 +35,15 @@ func (w *WAL) Append(updates []Update) error {
 	if len(updates) == 0 {
 		return nil
 	}
-	if err := w.plan.make(&w.index, updates); err != nil {
+	if err := w.writer.plan.make(&w.index, updates); err != nil {
 		return err
 	}
-	if err := w.ensureSpace(w.plan.bytes, w.plan.entries > 0); err != nil {
+	if err := w.ensureSpace(w.writer.plan.bytes, w.writer.plan.entries > 0); err != nil {
 		return err
 	}
 	position := w.current.end
-	write := func() error { return w.writeFrame(updates) }
-	if err := w.spares.writeInPlace(write, w.plan.entries == 0); err != nil {
+	write := func() error { return w.writer.write(w.current, updates) }
+	if err := w.spares.writeInPlace(write, w.writer.plan.entries == 0); err != nil {
 		// A part of the frame may be there. Another one in its place, under the same number, could be torn by a
 		// crash so that both make one; the next file has checksums of its own.
 		w.current.capacity = w.current.end
@@ -67,14 +59,13 @@ func (w *WAL) Sync() error {
 	if w.dir.failed != nil {
 		return w.dir.failed
 	}
-	if w.durable == w.frame {
+	if w.writer.durable == w.writer.frame {
 		return nil
 	}
 	if err := w.dir.checkSync(w.current.path, w.current.handle.Sync()); err != nil {
 		return err
 	}
-	w.durable = w.frame
-	w.publishDurable()
+	w.markDurable(w.writer.frame)
 	return nil
 }
 
@@ -96,7 +87,7 @@ func (w *WAL) Close() error {
 
 // closeFiles ignores errors: what matters is synced, or the log has failed anyway.
 func (w *WAL) closeFiles() {
-	w.closePipeline()
+	w.pipeline.close()
 	w.index.closeFiles()
 	for _, s := range w.spares.files {
 		_ = s.handle.Close()
@@ -112,8 +103,8 @@ func (w *WAL) writeSeal() error {
 	if !w.fits(frameHeaderSize) {
 		return nil
 	}
-	w.plan.reset()
-	if err := w.writeFrame(nil); err != nil {
+	w.writer.plan.reset()
+	if err := w.writer.write(w.current, nil); err != nil {
 		return w.dir.fail(err)
 	}
 	if err := w.Sync(); err != nil {
@@ -136,26 +127,11 @@ func (w *WAL) SyncProof() error {
 
 // ProveDurable writes down that all frames are durable, so that a replay after a crash does not take damage
 // in the last ones for a torn write. It does nothing while a frame waits for its sync, or without space.
-//
-// The proof is an empty frame on the next page, where a lost block does not take it along. It is not synced,
-// and later frames overwrite it. A replay gets there only by skipping damage: the frame that really has its
-// number begins before it.
 func (w *WAL) ProveDurable() error {
-	f := w.current
-	if w.dir.failed != nil || w.durable < w.frame {
+	if w.dir.failed != nil || w.writer.durable < w.writer.frame {
 		return w.dir.failed
 	}
-	if position := alignUp(f.end+1, pageSize); position+pageSize <= f.capacity {
-		page := make([]byte, pageSize)
-		frameHeader{
-			incarnation: f.incarnation, sequence: w.frame + 1, durable: w.durable,
-			flags: flagProof, digest: w.digest,
-		}.encode(page)
-		if _, err := f.handle.WriteAt(page, position); err != nil && !vfs.IsNoSpace(err) {
-			return w.dir.fail(fmt.Errorf("write to %s at %d: %w", f.path, position, err))
-		}
-	}
-	return nil
+	return w.writer.writeProof(w.current)
 }
 
 // Groups returns the ids of all groups, ascending.
@@ -168,7 +144,7 @@ func (w *WAL) apply(updates []Update, position int64) {
 		u := &updates[i]
 		if u.Remove {
 			w.index.remove(u.Group)
-			w.noteForKeeper(notice{group: u.Group, removed: true})
+			w.notices.add(notice{frame: w.writer.frame, group: u.Group, removed: true})
 			at += recordHeaderSize
 		}
 		if !u.sets() {
@@ -185,7 +161,7 @@ func (w *WAL) apply(updates []Update, position int64) {
 		}
 		if u.Checkpoint != nil {
 			w.index.unpin(g.advance(*u.Checkpoint))
-			w.noteForKeeper(notice{group: u.Group, machine: g.checkpoint.Machine})
+			w.notices.add(notice{frame: w.writer.frame, group: u.Group, machine: g.checkpoint.Machine})
 			at += checkpointSize(u.Checkpoint)
 		}
 		at = w.indexEntries(g, u.Entries, at)
