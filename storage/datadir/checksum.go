@@ -123,6 +123,14 @@ func (d *Dir) lacksChecksum(name string) bool {
 // isOwnFault reports whether a read has failed because of the process, and not of the file.
 func isOwnFault(err error) bool { return vfs.IsNoDescriptor(err) || errors.Is(err, fs.ErrPermission) }
 
+// unlessNoSpace drops the error of a full disk.
+func unlessNoSpace(err error) error {
+	if vfs.IsNoSpace(err) {
+		return nil
+	}
+	return err
+}
+
 // claimsNewerVersion reports whether a file has a version that no flipped bit makes of ours. Such a version
 // may compute the checksum differently.
 func claimsNewerVersion(values map[string]string) bool {
@@ -147,8 +155,5 @@ func (d *Dir) restore() (err error) {
 	if err == nil {
 		err = d.restoreShards()
 	}
-	if vfs.IsNoSpace(err) {
-		return nil
-	}
-	return err
+	return unlessNoSpace(err)
 }

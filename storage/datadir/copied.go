@@ -23,10 +23,7 @@ func (d *Dir) KnownWhenCopied() (others []int32, directories []string, err error
 	known := d.identity().copyKnows
 	if known == "" {
 		known = formatNodes(d.Others()) + ";" + strings.Join(slices.Sorted(maps.Keys(d.AllSeen())), ",")
-		err = d.change(func(m *meta) error {
-			m.copyKnows = known
-			return nil
-		})
+		err = d.set(func(m *meta) { m.copyKnows = known })
 	}
 	nodes, ids, _ := strings.Cut(known, ";")
 	others, _ = parseNodes(nodes) // The file has a checksum.

@@ -39,8 +39,7 @@ type Dir struct {
 
 	history     history              // guarded by mu too
 	historyFile vfs.File             // wal.history, nil until it exists
-	begun       bool                 // this start is in the history
-	mark        atomic.Pointer[Mark] // of the last record; nil unless begun
+	mark        atomic.Pointer[Mark] // of the last record; nil until this start is in the history
 	durable     atomic.Pointer[atomic.Uint64]
 
 	addressesMu progress.Mutex // held while the file of addresses is used
@@ -160,10 +159,7 @@ func (d *Dir) Heard() []int32 { return slices.Clone(d.identity().heard) }
 // This node's disk may just not be mounted, so it must not bootstrap another cluster, even if those nodes
 // disappear later.
 func (d *Dir) Hear(nodes []int32) error {
-	return d.change(func(m *meta) error {
-		m.heard = slices.Clone(nodes)
-		return nil
-	})
+	return d.set(func(m *meta) { m.heard = slices.Clone(nodes) })
 }
 
 // LogDir returns the folder in which the write-ahead log was found last; empty if that is in this directory.
@@ -175,14 +171,7 @@ func (d *Dir) SetLogDir(dir string) error {
 	if strings.ContainsAny(dir, "\r\n") || strings.TrimSpace(dir) != dir {
 		return fmt.Errorf("a folder cannot be called %q", dir)
 	}
-	err := d.change(func(m *meta) error {
-		m.logDir = dir
-		return nil
-	})
-	if vfs.IsNoSpace(err) {
-		return nil
-	}
-	return err
+	return unlessNoSpace(d.set(func(m *meta) { m.logDir = dir }))
 }
 
 // Salvaged reports whether the WAL may have lost all traces of some Raft groups.
@@ -190,10 +179,7 @@ func (d *Dir) Salvaged() bool { return d.identity().salvaged }
 
 // SetSalvaged durably sets the result of Salvaged.
 func (d *Dir) SetSalvaged(salvaged bool) error {
-	return d.change(func(m *meta) error {
-		m.salvaged = salvaged
-		return nil
-	})
+	return d.set(func(m *meta) { m.salvaged = salvaged })
 }
 
 // identity answers while the disk hangs.
@@ -285,6 +271,14 @@ func (d *Dir) change(edit func(m *meta) error) error {
 	}
 	d.setIdentity(next)
 	return nil
+}
+
+// set is change for an edit that cannot be refused.
+func (d *Dir) set(edit func(m *meta)) error {
+	return d.change(func(m *meta) error {
+		edit(m)
+		return nil
+	})
 }
 
 // Close releases the lock. The lock file stays: removing it would let two processes lock different files.

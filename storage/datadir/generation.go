@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strings"
-
-	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // The list of shards decides which copy of a replica is deleted, so it must never be older than a shard.
@@ -95,10 +93,7 @@ func (d *Dir) RecordGeneration(isLast bool) (err error) {
 	if next := home.identity().generation; err == nil && home != d && next.number > 0 {
 		err = d.setGeneration(next)
 	}
-	if vfs.IsNoSpace(err) {
-		return nil
-	}
-	return err
+	return unlessNoSpace(err)
 }
 
 func (d *Dir) advanceGeneration() error {
@@ -115,8 +110,5 @@ func (d *Dir) setGeneration(next generation) error {
 	if d.identity().generation == next {
 		return nil
 	}
-	return d.change(func(m *meta) error {
-		m.generation = next
-		return nil
-	})
+	return d.set(func(m *meta) { m.generation = next })
 }

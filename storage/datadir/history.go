@@ -175,27 +175,22 @@ func (d *Dir) WALPosition() WALPosition {
 func (d *Dir) RecordWALPosition(position WALPosition) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	next := d.history
+	next, isStart := d.history, d.mark.Load() == nil
 	next.writes++
 	next.position = position
-	if !d.begun {
+	if isStart {
 		next.starts++
 		next.recent = append(next.recent[max(0, len(next.recent)+1-maxStarts):len(next.recent):len(next.recent)],
 			Start{ID: position.Incarnation, Frame: position.Frame})
 	}
 	err := d.record(&next)
-	if err == nil && !d.begun {
-		if err = vfs.WriteFileSync(d.fsys, d.Path(historyName+copySuffix), next.encode()); vfs.IsNoSpace(err) {
-			err = nil
-		}
+	if err == nil && isStart {
+		err = unlessNoSpace(vfs.WriteFileSync(d.fsys, d.Path(historyName+copySuffix), next.encode()))
 	}
 	if err != nil {
-		if vfs.IsNoSpace(err) {
-			return nil
-		}
-		return err
+		return unlessNoSpace(err)
 	}
-	d.history, d.begun = next, true
+	d.history = next
 	d.mark.Store(&Mark{Starts: next.starts, ID: next.recent[len(next.recent)-1].ID, Frame: position.Frame})
 	return nil
 }

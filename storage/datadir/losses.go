@@ -27,18 +27,16 @@ func (d *Dir) NoteLoss(text string) error {
 		strings.TrimSpace(text) != text {
 		return fmt.Errorf("%.100q cannot be a report of loss", text)
 	}
-	return d.change(func(m *meta) error {
+	return d.set(func(m *meta) {
 		if !slices.Contains(m.losses, text) {
 			m.losses = slices.Concat(m.losses[:min(len(m.losses), maxLosses-1)], []string{text})
 		}
-		return nil
 	})
 }
 
 // ForgetLoss durably removes a report that the metadata has stored.
 func (d *Dir) ForgetLoss(text string) error {
-	return d.change(func(m *meta) error {
+	return d.set(func(m *meta) {
 		m.losses = slices.DeleteFunc(slices.Clone(m.losses), func(noted string) bool { return noted == text })
-		return nil
 	})
 }

@@ -52,10 +52,7 @@ func (d *Dir) Inherit(owner string, disks []string) error {
 			return err
 		}
 	}
-	return d.change(func(m *meta) error {
-		m.owner, m.clusterID, m.version = owner, m.directoryID, shardedVersion
-		return nil
-	})
+	return d.set(func(m *meta) { m.owner, m.clusterID, m.version = owner, m.directoryID, shardedVersion })
 }
 
 // handOverShards gives another owner to the empty shards that a refused start has made on a disk.
@@ -70,10 +67,7 @@ func (d *Dir) handOverShards(disk, owner string) error {
 		if err != nil {
 			return err
 		}
-		err = shard.change(func(m *meta) error {
-			m.shardOf = owner
-			return nil
-		})
+		err = shard.set(func(m *meta) { m.shardOf = owner })
 		if err := errors.Join(err, shard.Close()); err != nil {
 			return err
 		}

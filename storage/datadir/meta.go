@@ -77,49 +77,34 @@ func (m meta) encode() []byte {
 	var b strings.Builder
 	b.WriteString(metaComment)
 	line := func(key, value string) { b.WriteString(key + "=" + value + "\n") }
+	optional := func(key, value string) {
+		if value != "" {
+			line(key, value)
+		}
+	}
 	line(keyFormat, metaFormat)
 	line(keyVersion, strconv.Itoa(max(m.version, 1)))
 	line(keyNodeID, strconv.Itoa(int(m.nodeID)))
 	line(keyDirectoryID, m.directoryID)
-	if m.clusterID != "" {
-		line(keyClusterID, m.clusterID)
-	}
-	if len(m.voters) > 0 {
-		line(keyInitialVoters, formatVoters(m.voters))
-	}
+	optional(keyClusterID, m.clusterID)
+	optional(keyInitialVoters, formatVoters(m.voters))
 	if m.incarnation != 0 {
 		line(keyIncarnation, strconv.FormatUint(uint64(m.incarnation), 10))
 	}
-	if len(m.heard) > 0 {
-		line(keyHeard, formatNodes(m.heard))
-	}
-	if m.logDir != "" {
-		line(keyLogDir, m.logDir)
-	}
-	if m.replaces != "" {
-		line(keyReplaces, m.replaces)
-	}
+	optional(keyHeard, formatNodes(m.heard))
+	optional(keyLogDir, m.logDir)
+	optional(keyReplaces, m.replaces)
 	if m.salvaged {
 		line(keySalvaged, "true")
 	}
-	if len(m.losses) > 0 {
-		line(keyLosses, strings.Join(m.losses, lossSeparator))
-	}
-	if m.shardOf != "" {
-		line(keyShardOf, m.shardOf)
-	}
-	if m.owner != "" {
-		line(keyOwner, m.owner)
-	}
+	optional(keyLosses, strings.Join(m.losses, lossSeparator))
+	optional(keyShardOf, m.shardOf)
+	optional(keyOwner, m.owner)
 	if m.generation.number > 0 {
 		line(keyGeneration, m.generation.String())
 	}
-	if m.copyKnows != "" {
-		line(keyCopyKnows, m.copyKnows)
-	}
-	if m.birth != "" {
-		line(keyBirth, m.birth)
-	}
+	optional(keyCopyKnows, m.copyKnows)
+	optional(keyBirth, m.birth)
 	for _, key := range slices.Sorted(maps.Keys(m.others)) {
 		line(key, m.others[key])
 	}

@@ -105,10 +105,11 @@ func (d *Dir) Replace() error {
 	if err := d.writeProperties(path.Join(replacedPrefix+old.directoryID, metaName), old.encode()); err != nil {
 		return err
 	}
-	return d.become(meta{
+	next := meta{
 		nodeID: old.nodeID, directoryID: newID(), heard: d.Others(), logDir: old.logDir, replaces: old.directoryID,
 		version: old.version, owner: old.ownerOfShards(),
-	})
+	}
+	return d.set(func(m *meta) { *m = next })
 }
 
 // keepFurtherDisks writes the records of the shards again, without those that have been set aside.
@@ -147,18 +148,11 @@ func (d *Dir) sizeOf(dir string, chosen func(string) bool) (bytes int64) {
 	return bytes
 }
 
-func (d *Dir) become(next meta) error {
-	return d.change(func(m *meta) error {
-		*m = next
-		return nil
-	})
-}
-
 func (d *Dir) forgetHistory() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closeHistory()
-	d.history, d.historyFile, d.begun = history{}, nil, false
+	d.history, d.historyFile = history{}, nil
 	d.mark.Store(nil)
 }
 
@@ -215,7 +209,7 @@ func (d *Dir) restoreIdentity(aside string) error {
 		}
 	}
 	old.copied = old.birth != ""
-	return d.become(old)
+	return d.set(func(m *meta) { *m = old })
 }
 
 // DiscardReplaced deletes the files that Replace has set aside, except for those that only an operator
@@ -233,10 +227,7 @@ func (d *Dir) DiscardReplaced() error {
 	if err != nil {
 		return err
 	}
-	return d.change(func(m *meta) error {
-		m.replaces = ""
-		return nil
-	})
+	return d.set(func(m *meta) { m.replaces = "" })
 }
 
 // keepStrays brings back the folders of unknown partitions.

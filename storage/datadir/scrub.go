@@ -15,22 +15,14 @@ func (d *Dir) Scrub(disk *scrubio.Disk) {
 	d.scrubShards(disk)
 	d.addressesMu.Lock()
 	defer d.addressesMu.Unlock()
-	if d.addresses != nil {
-		d.ensureProperties(disk, addressesName, d.addresses)
-		d.ensureProperties(disk, addressesName+copySuffix, d.addresses)
-	}
+	d.ensureProperties(disk, d.addresses, addressesName, addressesName+copySuffix)
 }
 
 func (d *Dir) scrubShards(disk *scrubio.Disk) {
 	d.shardsMu.Lock()
 	defer d.shardsMu.Unlock()
-	if d.shards != nil {
-		d.ensureProperties(disk, shardsName, d.shards)
-		d.ensureProperties(disk, shardsName+copySuffix, d.shards)
-	}
-	if d.marks != nil {
-		d.ensureProperties(disk, marksName, d.marks)
-	}
+	d.ensureProperties(disk, d.shards, shardsName, shardsName+copySuffix)
+	d.ensureProperties(disk, d.marks, marksName)
 }
 
 func (d *Dir) compareProperties(disk *scrubio.Disk, name string, text []byte) error {
@@ -38,9 +30,15 @@ func (d *Dir) compareProperties(disk *scrubio.Disk, name string, text []byte) er
 	return disk.Compare(d.Path(name), want)
 }
 
-func (d *Dir) ensureProperties(disk *scrubio.Disk, name string, text []byte) {
-	disk.Ensure(func() error { return d.compareProperties(disk, name, text) },
-		func() error { return d.writeProperties(name, text) })
+// ensureProperties writes those of the named files again that differ from text. A nil text is not known.
+func (d *Dir) ensureProperties(disk *scrubio.Disk, text []byte, names ...string) {
+	if text == nil {
+		return
+	}
+	for _, name := range names {
+		disk.Ensure(func() error { return d.compareProperties(disk, name, text) },
+			func() error { return d.writeProperties(name, text) })
+	}
 }
 
 // scrubIdentity reads without the lock at first, because the WAL and the links wait for it.
@@ -124,6 +122,6 @@ func (d *Dir) scrubPeers(disk *scrubio.Disk) {
 	peers, dirty := maps.Clone(d.peers), d.dirty
 	d.peersMu.Unlock()
 	if !dirty && len(peers) > 0 {
-		d.ensureProperties(disk, peersName, encodePeers(peers))
+		d.ensureProperties(disk, encodePeers(peers), peersName)
 	}
 }

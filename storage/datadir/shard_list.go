@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // shardsName is the file of a data directory that lists its further shards, by their directory ids, and the
@@ -77,7 +75,7 @@ func (d *Dir) SetShards(list Shards) error {
 		if err := d.writeShards(list.withoutReplicas()); err != nil {
 			return err
 		}
-		if err := d.change(func(m *meta) error { m.version = shardedVersion; return nil }); err != nil {
+		if err := d.set(func(m *meta) { m.version = shardedVersion }); err != nil {
 			return err
 		}
 	}
@@ -237,8 +235,6 @@ func (d *Dir) SetShardMarks(marks map[string]Mark) error {
 	err := d.writeProperties(marksName, text)
 	if err == nil {
 		d.marks = text
-	} else if vfs.IsNoSpace(err) {
-		return nil
 	}
-	return err
+	return unlessNoSpace(err)
 }
