@@ -32,9 +32,9 @@ type Addresses struct {
 func (d *Dir) Addresses() (Addresses, error) {
 	d.addressesMu.Lock()
 	defer d.addressesMu.Unlock()
-	values, err := readProperties(d.fsys, d.Path(addressesName))
+	values, err := d.folder.read(addressesName)
 	if err != nil {
-		if second, secondErr := readProperties(d.fsys, d.Path(addressesName+copySuffix)); secondErr == nil {
+		if second, secondErr := d.folder.read(addressesName + copySuffix); secondErr == nil {
 			values, err = second, nil
 		}
 	}
@@ -84,10 +84,10 @@ func (d *Dir) SetAddresses(known Addresses) error {
 	defer d.addressesMu.Unlock()
 	text := known.encode()
 	d.addresses = text
-	if err := d.writeProperties(addressesName+copySuffix, text); err != nil {
+	if err := d.folder.writeProperties(addressesName+copySuffix, text); err != nil {
 		return err
 	}
-	return d.writeProperties(addressesName, text)
+	return d.folder.writeProperties(addressesName, text)
 }
 
 func (a Addresses) encode() []byte {

@@ -31,10 +31,10 @@ var errChecksum = errors.New("its checksum is wrong")
 type Damage struct{ File, Reason string }
 
 // Damage returns the files that were found damaged when the directory was opened. A start restores them.
-func (d *Dir) Damage() []Damage { return d.damage }
+func (d *Dir) Damage() []Damage { return d.folder.damage }
 
-func (d *Dir) noteDamage(name string, reason error) {
-	d.damage = append(d.damage, Damage{d.Path(name), reason.Error()})
+func (f *folder) noteDamage(name string, reason error) {
+	f.damage = append(f.damage, Damage{f.join(name), reason.Error()})
 }
 
 // checksumOf covers only keys and values, so that an editor may change line ends, blanks and comments.
@@ -47,12 +47,12 @@ func checksumOf(values map[string]string) string {
 }
 
 // writeProperties durably replaces a text file, and puts its checksum in front.
-func (d *Dir) writeProperties(name string, text []byte) error {
+func (f *folder) writeProperties(name string, text []byte) error {
 	text, err := withChecksum(text)
 	if err != nil {
 		return err
 	}
-	return vfs.WriteFileSync(d.fsys, d.Path(name), text)
+	return vfs.WriteFileSync(f.fsys, f.join(name), text)
 }
 
 func withChecksum(text []byte) ([]byte, error) {
@@ -94,29 +94,29 @@ func Property(fsys vfs.FS, dir, key string) string {
 
 // readTwice reads a file and its copy. It returns the values and the name of the first intact one, and notes
 // whether the two have to be written again.
-func (d *Dir) readTwice(name string) (values map[string]string, from string, err error) {
-	values, err = readProperties(d.fsys, d.Path(name))
-	second, secondErr := readProperties(d.fsys, d.Path(name+copySuffix))
+func (f *folder) readTwice(name string) (values map[string]string, from string, err error) {
+	values, err = f.read(name)
+	second, secondErr := f.read(name + copySuffix)
 	switch {
 	case err == nil:
 		if secondErr != nil && !vfs.IsNotExist(secondErr) {
-			d.noteDamage(name+copySuffix, secondErr)
+			f.noteDamage(name+copySuffix, secondErr)
 		}
 		first := maps.Clone(values)
 		delete(first, keyBirth)
 		delete(second, keyBirth)
-		d.outdated[name] = secondErr != nil || !maps.Equal(first, second) || d.lacksChecksum(name)
+		f.outdated[name] = secondErr != nil || !maps.Equal(first, second) || f.lacksChecksum(name)
 	case secondErr == nil && !isOwnFault(err) && !claimsNewerVersion(values):
-		d.noteDamage(name, err)
-		d.outdated[name] = true
+		f.noteDamage(name, err)
+		f.outdated[name] = true
 		return second, name + copySuffix, nil
 	}
 	return values, name, err
 }
 
 // lacksChecksum reports whether an older release was the last to write a file.
-func (d *Dir) lacksChecksum(name string) bool {
-	data, _ := vfs.ReadFile(d.fsys, d.Path(name), textLimit) // An unreadable file is written again too.
+func (f *folder) lacksChecksum(name string) bool {
+	data, _ := vfs.ReadFile(f.fsys, f.join(name), textLimit) // An unreadable file is written again too.
 	return !strings.Contains(string(data), checksumPrefix)
 }
 
@@ -146,10 +146,10 @@ func claimsNewerVersion(values map[string]string) bool {
 // restore writes the files again of which a copy is damaged or out of date. On a full disk the next start
 // tries again.
 func (d *Dir) restore() (err error) {
-	if d.outdated[metaName] {
-		err = d.write(d.meta)
+	if d.folder.outdated[metaName] {
+		err = d.folder.writeMeta(d.meta)
 	}
-	if stored, unreadable := d.Addresses(); err == nil && unreadable == nil && d.outdated[addressesName] {
+	if stored, unreadable := d.Addresses(); err == nil && unreadable == nil && d.folder.outdated[addressesName] {
 		err = d.SetAddresses(stored)
 	}
 	if err == nil {

@@ -37,7 +37,7 @@ func (d *Dir) Adopt() error {
 	defer d.mu.Unlock()
 	next := d.meta
 	next.copied, next.copyKnows = false, ""
-	err := d.write(next)
+	err := d.folder.writeMeta(next)
 	switch {
 	case err == nil:
 		d.setIdentity(next)

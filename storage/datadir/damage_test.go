@@ -31,9 +31,9 @@ func member(t *testing.T, disk vfs.FS) *Dir {
 
 func summaryOf(d *Dir) string {
 	addresses, err := d.Addresses()
-	summary := fmt.Sprint(d.ID(), d.ClusterID(), d.history, addresses, err)
+	summary := fmt.Sprint(d.ID(), d.ClusterID(), d.history.content, addresses, err)
 	for _, name := range memberFiles {
-		data, _ := vfs.ReadFile(d.fsys, name, 10)
+		data, _ := vfs.ReadFile(d.folder.fsys, name, 10)
 		summary += string(data)
 	}
 	return summary
@@ -109,7 +109,7 @@ func TestReplacedFilesReturnAfterAnyPowerLoss(t *testing.T) {
 	disk, random := vfs.NewMem(), rand.New(rand.NewPCG(1, 1))
 	d := member(t, disk)
 	want := summaryOf(d)
-	d.fsys = vfs.NewFaulty(disk, func(op vfs.Op) error {
+	d.folder.fsys = vfs.NewFaulty(disk, func(op vfs.Op) error {
 		for range 5 {
 			reopened, err := Open(disk.CrashClone(random), "/data", 1)
 			must(t, err)
@@ -120,7 +120,7 @@ func TestReplacedFilesReturnAfterAnyPowerLoss(t *testing.T) {
 		return nil
 	})
 	must(t, d.Replace())
-	must(t, vfs.WriteFileSync(d.fsys, memberFiles[0], []byte("new")))
+	must(t, vfs.WriteFileSync(d.folder.fsys, memberFiles[0], []byte("new")))
 	must(t, d.RecordWALPosition(WALPosition{1, 9, 1}))
 	if d.SetInitialVoters([]InitialVoter{{1, d.ID()}}) == nil {
 		t.Error("the new directory bootstraps a cluster")

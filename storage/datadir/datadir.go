@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,24 +22,17 @@ const lockName = ".lock"
 
 // Dir is a data directory that this process holds. Any goroutine may use it.
 type Dir struct {
-	fsys vfs.FS
-	path string
-	lock vfs.File
+	folder folder
+	lock   vfs.File
+	peerTable
 
-	parent Parent
-	home   atomic.Pointer[Dir] // see TrackList
+	home    atomic.Pointer[Dir]           // see TrackList
+	durable atomic.Pointer[atomic.Uint64] // see Follow
 
-	damage   []Damage
-	outdated map[string]bool // the files whose two copies differed when the directory was opened
-
-	mu     progress.Mutex // also held while meta is written, so that no change of it gets lost
-	metaMu sync.Mutex     // suffices to read meta, and is never held while the disk works
-	meta   meta
-
-	history     history              // guarded by mu too
-	historyFile vfs.File             // wal.history, nil until it exists
-	mark        atomic.Pointer[Mark] // of the last record; nil until this start is in the history
-	durable     atomic.Pointer[atomic.Uint64]
+	mu      progress.Mutex // also held while meta is written, so that no change of it gets lost
+	metaMu  sync.Mutex     // suffices to read meta, and is never held while the disk works
+	meta    meta
+	history historyFile
 
 	addressesMu progress.Mutex // held while the file of addresses is used
 	addresses   []byte         // its content, or nil
@@ -50,11 +42,6 @@ type Dir struct {
 	marks    []byte         // the same for the positions
 
 	discarded sync.Map // has the ids of the shards that DiscardShards has deleted
-
-	flushMu progress.Mutex   // held while peers are written; comes before peersMu
-	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
-	peers   map[int32][]peer // the latest first; a slice is never changed
-	dirty   bool             // some of that is not on the disk yet
 }
 
 // RefusedError says why a data directory must not be used, and what to do.
@@ -81,7 +68,7 @@ func (p Parent) Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 		return nil, err
 	}
 	if err = d.restore(); err == nil && p.Used {
-		err = d.removeFormatted()
+		err = d.folder.removeFormatted()
 	}
 	if err != nil {
 		_ = d.Close() // the error worth telling is err
@@ -92,40 +79,42 @@ func (p Parent) Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 
 // OpenUnrestored is like Open, but leaves the files in [Dir.Damage] as they are.
 func (p Parent) OpenUnrestored(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
-	d := &Dir{fsys: fsys, path: dir, parent: p, outdated: map[string]bool{}}
-	if err := d.checkMounted(); err != nil {
+	d := &Dir{folder: folder{fsys: fsys, path: dir, outdated: map[string]bool{}}}
+	d.history.dir, d.peerTable.dir = &d.folder, &d.folder
+	if err := d.folder.checkMounted(p); err != nil {
 		return nil, err
 	}
 	if err := vfs.MkdirAllSync(fsys, dir); err != nil {
 		return nil, fmt.Errorf("make data directory: %w", err)
 	}
-	if err := d.takeLock(); err != nil {
+	var err error
+	if d.lock, err = d.folder.takeLock(); err != nil {
 		return nil, err
 	}
 	// A process that died may have replaced files without the names being durable. The node relies on what it
 	// reads now, so a power failure after that must not undo it.
-	err := fsys.SyncDir(dir)
+	err = fsys.SyncDir(dir)
 	if err == nil {
-		err = d.load(nodeID)
+		d.meta, err = d.folder.loadMeta(nodeID, p)
 	}
 	if err == nil {
 		err = d.MaybeUndoReplacement()
 	}
 	if err == nil {
-		err = d.loadHistory()
+		err = d.history.load()
 	}
 	if err != nil {
 		_ = d.lock.Close() // the error worth telling is err
 		return nil, err
 	}
 	d.loadPeers()
-	_, _, _ = d.readTwice(addressesName) // Addresses reports the error.
-	_, _, _ = d.readTwice(shardsName)    // So does Shards.
+	_, _, _ = d.folder.readTwice(addressesName) // Addresses reports the error.
+	_, _, _ = d.folder.readTwice(shardsName)    // So does Shards.
 	return d, nil
 }
 
 // Path returns the path of a name in the directory; of the directory itself if name is empty.
-func (d *Dir) Path(name string) string { return path.Join(d.path, name) }
+func (d *Dir) Path(name string) string { return d.folder.join(name) }
 
 // NodeID returns the node that the directory belongs to.
 func (d *Dir) NodeID() int32 { return d.identity().nodeID }
@@ -204,7 +193,7 @@ func (d *Dir) JoinCluster(id string) error {
 	}
 	return d.change(func(m *meta) error {
 		if m.clusterID != "" && m.clusterID != id {
-			return d.refuse("belongs to cluster %s, this node is to join cluster %s; "+
+			return d.folder.refuse("belongs to cluster %s, this node is to join cluster %s; "+
 				"use another directory, or configure the peers of the right cluster", m.clusterID, id)
 		}
 		m.clusterID, m.heard = id, nil
@@ -224,14 +213,14 @@ func (d *Dir) SetInitialVoters(voters []InitialVoter) error {
 		case slices.Equal(m.voters, voters):
 			return nil
 		case m.clusterID != "":
-			return d.refuse("belongs to cluster %s and cannot bootstrap another one; use an empty directory",
+			return d.folder.refuse("belongs to cluster %s and cannot bootstrap another one; use an empty directory",
 				m.clusterID)
 		case len(m.voters) > 0:
-			return d.refuse("was to bootstrap a cluster with the nodes %s, and cannot bootstrap one with %s; "+
+			return d.folder.refuse("was to bootstrap a cluster with the nodes %s, and cannot bootstrap one with %s; "+
 				"bring these nodes back, or use an empty directory",
 				formatVoters(m.voters), formatVoters(voters))
 		case m.incarnation != 0 || m.replaces != "":
-			return d.refuse("is to join a cluster that exists and cannot bootstrap one; use an empty directory")
+			return d.folder.refuse("is to join a cluster that exists and cannot bootstrap one; use an empty directory")
 		}
 		m.voters, m.heard = slices.Clone(voters), nil
 		return nil
@@ -247,7 +236,7 @@ func (d *Dir) SetIncarnation(incarnation uint32) error {
 	}
 	return d.change(func(m *meta) error {
 		if m.incarnation != 0 && m.incarnation != incarnation {
-			return d.refuse("holds incarnation %d of node %d, the cluster knows it as incarnation %d; "+
+			return d.folder.refuse("holds incarnation %d of node %d, the cluster knows it as incarnation %d; "+
 				"use an empty directory", m.incarnation, m.nodeID, incarnation)
 		}
 		m.incarnation, m.heard = incarnation, nil
@@ -266,7 +255,7 @@ func (d *Dir) change(edit func(m *meta) error) error {
 	if bytes.Equal(next.encode(), d.meta.encode()) {
 		return nil
 	}
-	if err := d.write(next); err != nil {
+	if err := d.folder.writeMeta(next); err != nil {
 		return err
 	}
 	d.setIdentity(next)
@@ -283,37 +272,32 @@ func (d *Dir) set(edit func(m *meta)) error {
 
 // Close releases the lock. The lock file stays: removing it would let two processes lock different files.
 func (d *Dir) Close() error {
-	d.closeHistory()
+	d.history.close()
 	return d.lock.Close()
 }
 
-func (d *Dir) refuse(format string, values ...any) error {
-	return &RefusedError{Dir: d.path, Reason: fmt.Sprintf(format, values...)}
-}
-
 // takeLock locks the directory and leaves the process id for others to find.
-func (d *Dir) takeLock() error {
-	name := d.Path(lockName)
-	lock, err := d.fsys.Lock(name)
+func (f *folder) takeLock() (vfs.File, error) {
+	name := f.join(lockName)
+	lock, err := f.fsys.Lock(name)
 	if errors.Is(err, vfs.ErrLocked) {
-		reason := fmt.Sprintf("is in use by %s; stop it first, or use another directory", d.holder())
-		return &RefusedError{Dir: d.path, Reason: reason, Transient: true}
+		reason := fmt.Sprintf("is in use by %s; stop it first, or use another directory", f.holder())
+		return nil, &RefusedError{Dir: f.path, Reason: reason, Transient: true}
 	}
 	if err != nil {
-		return fmt.Errorf("lock data directory: %w", err)
+		return nil, fmt.Errorf("lock data directory: %w", err)
 	}
 	// The id is only information for operators; a full disk must not keep the node from starting.
 	if err := lock.Truncate(0); err == nil {
 		_, _ = lock.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
 	}
-	d.lock = lock
-	return nil
+	return lock, nil
 }
 
 // holder describes the process that has the lock.
-func (d *Dir) holder() string {
+func (f *folder) holder() string {
 	const unknown = "another process"
-	file, err := d.fsys.Open(d.Path(lockName))
+	file, err := f.fsys.Open(f.join(lockName))
 	if err != nil {
 		return unknown
 	}
@@ -330,67 +314,61 @@ func (d *Dir) holder() string {
 	return fmt.Sprintf("process %d", pid)
 }
 
-// load reads meta.properties, or writes it in a directory that is empty.
-func (d *Dir) load(nodeID int32) error {
-	values, from, err := d.readTwice(metaName)
+// loadMeta reads meta.properties, or writes it in a directory that is empty.
+func (f *folder) loadMeta(nodeID int32, parent Parent) (m meta, err error) {
+	values, from, err := f.readTwice(metaName)
 	if vfs.IsNotExist(err) {
-		return d.create(nodeID)
+		return f.createMeta(nodeID, parent)
 	}
 	if isOwnFault(err) {
-		return err
+		return m, err
 	}
-	var m meta
 	if err == nil || claimsNewerVersion(values) {
 		m, err = parseMeta(values)
 	}
 	if foreign, ok := errors.AsType[errForeign](err); ok {
-		return d.refuse("was written by another program (%v in %s); use an empty directory",
+		return m, f.refuse("was written by another program (%v in %s); use an empty directory",
 			foreign, metaName)
 	}
 	if newer, ok := errors.AsType[errNewer](err); ok {
-		return d.refuse("was written by a newer version of this program (%v); "+
+		return m, f.refuse("was written by a newer version of this program (%v); "+
 			"start that version or a later one", newer)
 	}
 	if err != nil {
-		return d.refuse("has a damaged %s: %v; restore the file from a backup, "+
+		return m, f.refuse("has a damaged %s: %v; restore the file from a backup, "+
 			"or use an empty directory and let the node catch up from its peers", metaName, err)
 	}
 	if m.nodeID != nodeID {
-		return d.refuse("belongs to node %d, this is node %d; "+
+		return m, f.refuse("belongs to node %d, this is node %d; "+
 			"set the node id to %d, or use another directory", m.nodeID, nodeID, m.nodeID)
 	}
-	if err := d.checkParent(m); err != nil {
-		return err
+	if err := f.checkParent(m, parent); err != nil {
+		return m, err
 	}
-	birth, err := birthOf(d.fsys.Open, d.Path(from))
+	birth, err := birthOf(f.fsys.Open, f.join(from))
 	if err != nil {
-		return err
+		return m, err
 	}
 	m.copied = m.birth != "" && birth != "" && m.birth != birth
-	d.meta = m
-	return nil
+	return m, nil
 }
 
-func (d *Dir) create(nodeID int32) error {
-	names, err := d.fsys.List(d.path)
+func (f *folder) createMeta(nodeID int32, parent Parent) (meta, error) {
+	names, err := f.fsys.List(f.path)
 	if err != nil {
-		return fmt.Errorf("list data directory: %w", err)
+		return meta{}, fmt.Errorf("list data directory: %w", err)
 	}
 	for _, name := range names {
 		if !harmless(name) {
-			return d.refuse("contains %q but no %s, so it is not known whose data this is; "+
+			return meta{}, f.refuse("contains %q but no %s, so it is not known whose data this is; "+
 				"use an empty directory, or restore %s", name, metaName, metaName)
 		}
 	}
-	m := meta{nodeID: nodeID, directoryID: newID(), shardOf: d.parent.Owner}
+	m := meta{nodeID: nodeID, directoryID: newID(), shardOf: parent.Owner}
 	if m.shardOf != "" {
 		m.version = shardedVersion
 	}
-	if err := d.write(m); err != nil {
-		return err
-	}
-	d.meta = m
-	return nil
+	return m, f.writeMeta(m)
 }
 
 // harmless reports whether a file may be in a directory that is used for the first time: files of an
@@ -400,15 +378,15 @@ func harmless(name string) bool {
 		strings.HasPrefix(name, ".")
 }
 
-// write replaces both copies of meta.properties. In a copied directory they keep the birth that is not their
-// own.
-func (d *Dir) write(m meta) (err error) {
+// writeMeta replaces both copies of meta.properties. In a copied directory they keep the birth that is not
+// their own.
+func (f *folder) writeMeta(m meta) (err error) {
 	for _, name := range []string{metaName + copySuffix, metaName} {
 		if !m.copied {
-			m.birth, err = birthOf(d.fsys.Create, d.Path(name+".tmp")) // which is filled and renamed next
+			m.birth, err = birthOf(f.fsys.Create, f.join(name+".tmp")) // which is filled and renamed next
 		}
 		if err == nil {
-			err = d.writeProperties(name, m.encode())
+			err = f.writeProperties(name, m.encode())
 		}
 		if err != nil {
 			return fmt.Errorf("write identity of data directory: %w", err)

@@ -48,6 +48,9 @@
 // Keys that this version does not know are kept. The file is replaced as a whole, by rename, so a crash
 // leaves either the old or the new one.
 //
+// Dir has the identity and the list of shards. Its parts know nothing of it: folder handles the files,
+// historyFile owns wal.history, and peerTable owns peers.seen.
+//
 // # Directories that have lost data
 //
 // Operators forget to mount a volume, copy half a directory, or restore an old backup. A WAL that has lost

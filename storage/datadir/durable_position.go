@@ -22,7 +22,7 @@ func (d *Dir) Follow(durable *atomic.Uint64) { d.durable.Store(durable) }
 //
 // It takes no lock, so it answers while the disk hangs.
 func (d *Dir) Mark() Mark {
-	recorded := d.mark.Load()
+	recorded := d.history.mark.Load()
 	if recorded == nil {
 		return Mark{}
 	}
@@ -42,23 +42,25 @@ func (d *Dir) Mark() Mark {
 //	start 7                     another start 7          an older copy that was used since
 //	start 7 up to frame 90      start 8 began at 80      an older copy, made while the node ran
 func (d *Dir) Verify(seen Mark, by int32) error {
-	return d.verify(seen, func(what string) error {
-		return d.refuse("is an older copy: node %d remembers %s; restore the newest one, or empty the "+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.history.content.verify(seen, func(what string) error {
+		return d.folder.refuse("is an older copy: node %d remembers %s; restore the newest one, or empty the "+
 			"directory: then the node copies everything from the others", by, what)
 	})
 }
 
 // VerifyShard is like Verify, with the position that the data directory has recorded for this shard.
 func (d *Dir) VerifyShard(seen Mark) error {
-	return d.verify(seen, func(what string) error {
-		return d.refuse("is an older copy: data_dir remembers %s; restore all disks from the same moment", what)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.history.content.verify(seen, func(what string) error {
+		return d.folder.refuse("is an older copy: data_dir remembers %s; restore all disks from the same moment",
+			what)
 	})
 }
 
-func (d *Dir) verify(seen Mark, older func(what string) error) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	h := &d.history
+func (h *history) verify(seen Mark, older func(what string) error) error {
 	if seen.Starts > h.starts {
 		return older(fmt.Sprintf("start %d of it, and it knows of %d", seen.Starts, h.starts))
 	}

@@ -62,9 +62,9 @@ func (d *Dir) VerifyList(shards ...*Dir) error {
 	if in == d || newest.sum == d.listSum() {
 		return nil
 	}
-	return d.refuse("is an older copy: %s remembers a newer list of the node's replicas; bring back the "+
+	return d.folder.refuse("is an older copy: %s remembers a newer list of the node's replicas; bring back the "+
 		"newest data_dir, or restore all disks from the same moment; if neither exists, run chronik-server "+
-		"storage salvage on a single node, and empty all disks of a node of a cluster", in.path)
+		"storage salvage on a single node, and empty all disks of a node of a cluster", in.folder.path)
 }
 
 // AcceptList durably continues the numbers of the shards. The list must have passed VerifyList, or have been

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"slices"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -96,66 +97,76 @@ func decodeSlot(b []byte) (h history, version uint32, ok bool) {
 	return h, version, true
 }
 
-// loadHistory opens wal.history and reads it. There is none in a directory that is new, or that only versions
+// historyFile is the open wal.history. Its content changes only after that is durable. Dir.mu guards all
+// but mark.
+type historyFile struct {
+	dir     *folder
+	content history
+	handle  vfs.File             // nil until the file exists
+	mark    atomic.Pointer[Mark] // of the last record; nil until this start is in the history
+}
+
+// load opens wal.history and reads it. There is none in a directory that is new, or that only versions
 // before this file have used.
 //
 // The file is synced before it is read: the last process may have died between a write and its sync. The next
 // record goes to the other slot, and a power failure in the middle of that would leave none.
-func (d *Dir) loadHistory() error {
+func (s *historyFile) load() error {
 	var data []byte
-	historyFile, err := d.fsys.OpenReadWrite(d.Path(historyName))
+	name := s.dir.join(historyName)
+	handle, err := s.dir.fsys.OpenReadWrite(name)
 	if err == nil {
-		if err := historyFile.Sync(); err != nil {
-			_ = historyFile.Close() // the error worth telling is err
+		if err := handle.Sync(); err != nil {
+			_ = handle.Close() // the error worth telling is err
 			return err
 		}
-		historyFile.Evict() // or memory might still have data that a failed sync has lost
-		d.historyFile = historyFile
-		data, err = vfs.ReadFile(d.fsys, d.Path(historyName), 2*slotBytes)
+		handle.Evict() // or memory might still have data that a failed sync has lost
+		s.handle = handle
+		data, err = vfs.ReadFile(s.dir.fsys, name, 2*slotBytes)
 	}
 	if !isOwnFault(err) {
-		err = d.readHistory(data, err)
+		err = s.read(data, err)
 	}
-	damaged := slices.ContainsFunc(d.damage, func(m Damage) bool { return m.File == d.Path(historyName) })
+	damaged := slices.ContainsFunc(s.dir.damage, func(m Damage) bool { return m.File == name })
 	if err != nil || damaged {
-		d.closeHistory()
-		d.historyFile = nil // The next record makes a new file.
+		s.close()
+		s.handle = nil // The next record makes a new file.
 	}
 	return err
 }
 
-// readHistory takes up the newer of the slots that are whole, or the copy if that is newer and a slot is not
-// whole. readErr says why there is no data.
-func (d *Dir) readHistory(data []byte, readErr error) error {
-	copied, copyErr := vfs.ReadFile(d.fsys, d.Path(historyName+copySuffix), slotBytes)
+// read takes up the newer of the slots that are whole, or the copy if that is newer and a slot is not whole.
+// readErr says why there is no data.
+func (s *historyFile) read(data []byte, readErr error) error {
+	copied, copyErr := vfs.ReadFile(s.dir.fsys, s.dir.join(historyName+copySuffix), slotBytes)
 	second, secondVersion, hasSecond := decodeSlot(copied)
 	if hasSecond = hasSecond && secondVersion == historyVersion; !hasSecond && !vfs.IsNotExist(copyErr) {
-		d.noteDamage(historyName+copySuffix, cmp.Or(copyErr, errChecksum))
+		s.dir.noteDamage(historyName+copySuffix, cmp.Or(copyErr, errChecksum))
 	}
 	whole := 0
 	for slot := range slices.Chunk(data, slotBytes) {
 		h, version, ok := decodeSlot(slot)
 		// The checksum does not cover the version. But a newer program would have recorded another start.
 		if ok && version > historyVersion && (!hasSecond || little.Uint64(slot[24:]) > second.starts) {
-			return d.refuse("was written by a newer version of this program (%s has version %d, this program "+
+			return s.dir.refuse("was written by a newer version of this program (%s has version %d, this program "+
 				"knows %d); start that version or a later one", historyName, version, historyVersion)
 		}
 		if ok && version == historyVersion {
-			if whole++; h.writes > d.history.writes {
-				d.history = h
+			if whole++; h.writes > s.content.writes {
+				s.content = h
 			}
 		}
 	}
 	switch {
-	case whole < 2 && hasSecond && second.writes > d.history.writes:
-		d.history = second
-		d.noteDamage(historyName, cmp.Or(readErr, errChecksum))
+	case whole < 2 && hasSecond && second.writes > s.content.writes:
+		s.content = second
+		s.dir.noteDamage(historyName, cmp.Or(readErr, errChecksum))
 	case whole == 0 && !vfs.IsNotExist(readErr):
-		return d.refuse("has a damaged %s, which says how far its log had come; a node with peers copies "+
+		return s.dir.refuse("has a damaged %s, which says how far its log had come; a node with peers copies "+
 			"everything from them if you empty the directory; a single node may start without that file if the rest "+
 			"is complete", historyName)
 	case whole > 0 && len(data) < 2*slotBytes:
-		d.noteDamage(historyName, errors.New("it is cut off"))
+		s.dir.noteDamage(historyName, errors.New("it is cut off"))
 	}
 	return nil
 }
@@ -164,7 +175,7 @@ func (d *Dir) readHistory(data []byte, readErr error) error {
 func (d *Dir) WALPosition() WALPosition {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.history.position
+	return d.history.content.position
 }
 
 // RecordWALPosition durably records the position of the WAL. The first call in a process also records a
@@ -175,7 +186,11 @@ func (d *Dir) WALPosition() WALPosition {
 func (d *Dir) RecordWALPosition(position WALPosition) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	next, isStart := d.history, d.mark.Load() == nil
+	return unlessNoSpace(d.history.record(position))
+}
+
+func (s *historyFile) record(position WALPosition) error {
+	next, isStart := s.content, s.mark.Load() == nil
 	next.writes++
 	next.position = position
 	if isStart {
@@ -183,38 +198,38 @@ func (d *Dir) RecordWALPosition(position WALPosition) error {
 		next.recent = append(next.recent[max(0, len(next.recent)+1-maxStarts):len(next.recent):len(next.recent)],
 			Start{ID: position.Incarnation, Frame: position.Frame})
 	}
-	err := d.record(&next)
+	err := s.write(&next)
 	if err == nil && isStart {
-		err = unlessNoSpace(vfs.WriteFileSync(d.fsys, d.Path(historyName+copySuffix), next.encode()))
+		err = unlessNoSpace(vfs.WriteFileSync(s.dir.fsys, s.dir.join(historyName+copySuffix), next.encode()))
 	}
 	if err != nil {
-		return unlessNoSpace(err)
+		return err
 	}
-	d.history = next
-	d.mark.Store(&Mark{Starts: next.starts, ID: next.recent[len(next.recent)-1].ID, Frame: position.Frame})
+	s.content = next
+	s.mark.Store(&Mark{Starts: next.starts, ID: next.recent[len(next.recent)-1].ID, Frame: position.Frame})
 	return nil
 }
 
-// record writes the slot whose turn it is; the first time, the file.
-func (d *Dir) record(next *history) error {
+// write writes the slot whose turn it is; the first time, the file.
+func (s *historyFile) write(next *history) error {
 	slot := next.encode()
-	if d.historyFile != nil {
-		if _, err := d.historyFile.WriteAt(slot, int64(next.writes%2)*slotBytes); err != nil {
+	if s.handle != nil {
+		if _, err := s.handle.WriteAt(slot, int64(next.writes%2)*slotBytes); err != nil {
 			return err
 		}
-		return d.historyFile.Sync()
+		return s.handle.Sync()
 	}
-	name := d.Path(historyName)
+	name := s.dir.join(historyName)
 	both := make([]byte, 2*slotBytes)
 	copy(both[next.writes%2*slotBytes:], slot)
-	if err := vfs.WriteFileSync(d.fsys, name, both); err != nil {
+	if err := vfs.WriteFileSync(s.dir.fsys, name, both); err != nil {
 		return err
 	}
-	historyFile, err := d.fsys.OpenReadWrite(name)
+	handle, err := s.dir.fsys.OpenReadWrite(name)
 	if err != nil {
 		return err
 	}
-	d.historyFile = historyFile
+	s.handle = handle
 	return nil
 }
 
@@ -224,7 +239,7 @@ func (d *Dir) Used(except ...string) (bool, error) {
 	if fresh := d.Fresh(); !fresh || d.Replaced() != "" {
 		return !fresh, nil
 	}
-	names, err := d.fsys.List(d.path)
+	names, err := d.folder.fsys.List(d.folder.path)
 	if err != nil {
 		return false, err
 	}
@@ -243,9 +258,9 @@ func (d *Dir) Used(except ...string) (bool, error) {
 	return false, nil
 }
 
-// closeHistory ignores the error: each write was synced.
-func (d *Dir) closeHistory() {
-	if d.historyFile != nil {
-		_ = d.historyFile.Close()
+// close ignores the error: each write was synced.
+func (s *historyFile) close() {
+	if s.handle != nil {
+		_ = s.handle.Close()
 	}
 }

@@ -25,10 +25,10 @@ func LostOwner(fsys vfs.FS, home string, disks []string) (owner string) {
 // BareDisks returns the disks without a shard, if another one shows that this directory has the place of a
 // lost one. They may be the mount points of further disks of that one, so no shard is created there.
 func (d *Dir) BareDisks(disks []string) []string {
-	if len(disks) == 0 || d.ClusterID() != "" || LostOwner(d.fsys, d.path, disks) == "" {
+	if len(disks) == 0 || d.ClusterID() != "" || LostOwner(d.folder.fsys, d.folder.path, disks) == "" {
 		return nil
 	}
-	hasShard := func(disk string) bool { return Property(d.fsys, disk, keyShardOf) != "" }
+	hasShard := func(disk string) bool { return Property(d.folder.fsys, disk, keyShardOf) != "" }
 	return slices.DeleteFunc(slices.Clone(disks), hasShard)
 }
 
@@ -36,14 +36,14 @@ func (d *Dir) BareDisks(disks []string) []string {
 // shards first get a generation that the directory lacks. So it counts as an older copy, and no node starts
 // on it until a salvage has made its list and its metadata from them.
 func (d *Dir) Inherit(owner string, disks []string) error {
-	for _, disk := range append([]string{d.path}, disks...) {
+	for _, disk := range append([]string{d.folder.path}, disks...) {
 		if err := d.handOverShards(disk, owner); err != nil {
 			return err
 		}
-		if Property(d.fsys, disk, keyShardOf) != owner {
+		if Property(d.folder.fsys, disk, keyShardOf) != owner {
 			continue
 		}
-		shard, err := Parent{Owner: owner}.OpenUnrestored(d.fsys, disk, d.NodeID())
+		shard, err := Parent{Owner: owner}.OpenUnrestored(d.folder.fsys, disk, d.NodeID())
 		if err != nil {
 			return err
 		}
@@ -57,13 +57,13 @@ func (d *Dir) Inherit(owner string, disks []string) error {
 
 // handOverShards gives another owner to the empty shards that a refused start has made on a disk.
 func (d *Dir) handOverShards(disk, owner string) error {
-	names, _ := d.fsys.List(disk) // The salvage names a disk that cannot be read.
+	names, _ := d.folder.fsys.List(disk) // The salvage names a disk that cannot be read.
 	for _, name := range append(names, "") {
 		dir := path.Join(disk, name)
-		if Property(d.fsys, dir, keyShardOf) != d.ID() {
+		if Property(d.folder.fsys, dir, keyShardOf) != d.ID() {
 			continue
 		}
-		shard, err := Parent{Owner: d.ID()}.OpenUnrestored(d.fsys, dir, d.NodeID())
+		shard, err := Parent{Owner: d.ID()}.OpenUnrestored(d.folder.fsys, dir, d.NodeID())
 		if err != nil {
 			return err
 		}

@@ -18,11 +18,11 @@ import (
 
 // FitsTwice reports whether the disk of the directory has space for a second copy of a folder.
 func (d *Dir) FitsTwice(folder string) bool {
-	space, err := d.fsys.Free(d.path)
-	return err == nil && space.Free >= d.sizeOf(folder, everything)
+	space, err := d.folder.fsys.Free(d.folder.path)
+	return err == nil && space.Free >= d.folder.sizeOf(folder, everything)
 }
 
-func (d *Dir) folderOf(shard Shard) string { return d.Path(fmt.Sprint("shard-", shard.Number)) }
+func (f *folder) pathOf(shard Shard) string { return f.join(fmt.Sprint("shard-", shard.Number)) }
 
 func (d *Dir) isEmptyInside(shard Shard) bool {
 	return shard.First == d.Owner() && len(shard.Replicas) == 0 && !shard.Retired
@@ -37,7 +37,7 @@ func (d *Dir) DiscardShards(ids []string) error {
 	list, err := d.Shards()
 	for _, id := range ids {
 		if shard := list[id]; err == nil && d.isEmptyInside(shard) {
-			if err = d.discardShard(id, d.folderOf(shard)); err == nil {
+			if err = d.folder.discardShard(id, d.folder.pathOf(shard)); err == nil {
 				d.discarded.Store(id, true)
 			}
 		}
@@ -51,25 +51,25 @@ func (d *Dir) HasDiscarded(id string) bool {
 	return found
 }
 
-func (d *Dir) discardShard(id, folder string) error {
-	aside := d.Path(replacedPrefix + id)
-	if Property(d.fsys, folder, keyDirectoryID) == id {
-		if err := d.keepFromShard(folder); err != nil {
+func (f *folder) discardShard(id, folder string) error {
+	aside := f.join(replacedPrefix + id)
+	if Property(f.fsys, folder, keyDirectoryID) == id {
+		if err := f.keepFromShard(folder); err != nil {
 			return err
 		}
-		if err := d.fsys.Rename(folder, aside); err != nil {
+		if err := f.fsys.Rename(folder, aside); err != nil {
 			return err
 		}
-	} else if _, err := d.fsys.Stat(folder); err == nil { // It has lost its identity, so it may be anybody's.
-		return errors.Join(d.fsys.Rename(folder, d.Path(removedPrefix+id)), d.fsys.SyncDir(d.path))
+	} else if _, err := f.fsys.Stat(folder); err == nil { // It has lost its identity, so it may be anybody's.
+		return errors.Join(f.fsys.Rename(folder, f.join(removedPrefix+id)), f.fsys.SyncDir(f.path))
 	}
-	if _, err := d.fsys.Stat(aside); vfs.IsNotExist(err) {
+	if _, err := f.fsys.Stat(aside); vfs.IsNotExist(err) {
 		return nil
 	}
-	if err := d.fsys.SyncDir(d.path); err != nil {
+	if err := f.fsys.SyncDir(f.path); err != nil {
 		return err
 	}
-	return d.remove(d.path, func(name string) bool { return name == path.Base(aside) })
+	return f.remove(f.path, func(name string) bool { return name == path.Base(aside) })
 }
 
 // IsGone reports whether nothing is left of a listed shard inside the directory, and it has no replicas.
@@ -77,7 +77,7 @@ func (d *Dir) IsGone(id string, shard Shard) bool {
 	if !d.isEmptyInside(shard) {
 		return false
 	}
-	_, errFolder := d.fsys.Stat(d.folderOf(shard))
-	_, errAside := d.fsys.Stat(d.Path(replacedPrefix + id))
+	_, errFolder := d.folder.fsys.Stat(d.folder.pathOf(shard))
+	_, errAside := d.folder.fsys.Stat(d.Path(replacedPrefix + id))
 	return vfs.IsNotExist(errFolder) && vfs.IsNotExist(errAside)
 }

@@ -22,7 +22,7 @@ const (
 // Moves returns what SetMoves has stored. After an error the result is empty, and not nil.
 func (d *Dir) Moves() (map[string]string, error) {
 	moves := map[string]string{}
-	values, err := readProperties(d.fsys, d.Path(movesName))
+	values, err := d.folder.read(movesName)
 	switch {
 	case vfs.IsNotExist(err):
 		return moves, nil
@@ -42,14 +42,14 @@ func (d *Dir) Moves() (map[string]string, error) {
 // SetMoves durably replaces the requested moves, which are disks by the name of a partition.
 func (d *Dir) SetMoves(moves map[string]string) error {
 	if len(moves) == 0 {
-		if err := d.fsys.Remove(d.Path(movesName)); err != nil && !vfs.IsNotExist(err) {
+		if err := d.folder.fsys.Remove(d.Path(movesName)); err != nil && !vfs.IsNotExist(err) {
 			return err
 		}
-		return d.fsys.SyncDir(d.path)
+		return d.folder.fsys.SyncDir(d.folder.path)
 	}
 	text := fmt.Appendf(nil, "version=%s\n", movesVersion)
 	for _, partition := range slices.Sorted(maps.Keys(moves)) {
 		text = fmt.Appendf(text, "move.%s=%s\n", partition, moves[partition])
 	}
-	return d.writeProperties(movesName, text)
+	return d.folder.writeProperties(movesName, text)
 }

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -29,22 +31,32 @@ type peer struct {
 	mark      Mark
 }
 
+// peerTable has the durable positions that other nodes have reported. The position of a directory only
+// rises. Any goroutine may use it.
+type peerTable struct {
+	dir     *folder
+	flushMu progress.Mutex   // held while the file is written; comes before mu
+	mu      sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
+	byNode  map[int32][]peer // the latest first; a slice is never changed
+	dirty   bool             // some of that is not on the disk yet
+}
+
 // Seen returns what this node remembers of the directory of another one.
-func (d *Dir) Seen(node int32, directory string) Mark {
-	d.peersMu.Lock()
-	defer d.peersMu.Unlock()
-	if i := find(d.peers[node], directory); i >= 0 {
-		return d.peers[node][i].mark
+func (t *peerTable) Seen(node int32, directory string) Mark {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if i := find(t.byNode[node], directory); i >= 0 {
+		return t.byNode[node][i].mark
 	}
 	return Mark{}
 }
 
 // AllSeen returns what Seen does for all directories of other nodes, by directory id. It is never nil.
-func (d *Dir) AllSeen() map[string]Mark {
-	d.peersMu.Lock()
-	defer d.peersMu.Unlock()
+func (t *peerTable) AllSeen() map[string]Mark {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	marks := make(map[string]Mark)
-	for _, directories := range d.peers {
+	for _, directories := range t.byNode {
 		for _, seen := range directories {
 			marks[seen.directory] = seen.mark
 		}
@@ -58,18 +70,18 @@ func find(directories []peer, directory string) int {
 
 // Note remembers the progress that another node reports for its directory. A new start is durable at once,
 // further progress with the next Keep. An error of the disk only makes this record less recent.
-func (d *Dir) Note(node int32, directory string, m Mark) {
-	if d.remember(node, directory, m) {
-		d.FlushPeers()
+func (t *peerTable) Note(node int32, directory string, m Mark) {
+	if t.remember(node, directory, m) {
+		t.FlushPeers()
 	}
 }
 
 // remember returns whether the progress is a start that was not known.
-func (d *Dir) remember(node int32, directory string, m Mark) (started bool) {
-	d.peersMu.Lock()
-	defer d.peersMu.Unlock()
-	all, known := d.peers[node]
-	if m.Starts == 0 || !known && len(d.peers) >= maxPeers || strings.ContainsAny(directory, ",=\r\n ") {
+func (t *peerTable) remember(node int32, directory string, m Mark) (started bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	all, known := t.byNode[node]
+	if m.Starts == 0 || !known && len(t.byNode) >= maxPeers || strings.ContainsAny(directory, ",=\r\n ") {
 		return false
 	}
 	i := find(all, directory)
@@ -80,10 +92,10 @@ func (d *Dir) remember(node int32, directory string, m Mark) (started bool) {
 	if i < 0 && len(all) >= maxDirectories {
 		i = evictionIndex(all)
 	}
-	if d.peers == nil {
-		d.peers = map[int32][]peer{}
+	if t.byNode == nil {
+		t.byNode = map[int32][]peer{}
 	}
-	d.peers[node], d.dirty = slices.Concat([]peer{{directory, m}}, all[:max(i, 0)], all[i+1:]), true
+	t.byNode[node], t.dirty = slices.Concat([]peer{{directory, m}}, all[:max(i, 0)], all[i+1:]), true
 	return started
 }
 
@@ -101,17 +113,17 @@ func evictionIndex(all []peer) int {
 
 // FlushPeers makes the recorded positions of other nodes durable. It is called every few seconds. So if all
 // nodes lose power at once, and one is then restored from an older copy, the others detect it.
-func (d *Dir) FlushPeers() {
-	d.flushMu.Lock()
-	defer d.flushMu.Unlock()
-	d.peersMu.Lock()
-	peers, dirty := maps.Clone(d.peers), d.dirty
-	d.dirty = false
-	d.peersMu.Unlock()
-	if dirty && d.writeProperties(peersName, encodePeers(peers)) != nil {
-		d.peersMu.Lock()
-		d.dirty = true
-		d.peersMu.Unlock()
+func (t *peerTable) FlushPeers() {
+	t.flushMu.Lock()
+	defer t.flushMu.Unlock()
+	t.mu.Lock()
+	peers, dirty := maps.Clone(t.byNode), t.dirty
+	t.dirty = false
+	t.mu.Unlock()
+	if dirty && t.dir.writeProperties(peersName, encodePeers(peers)) != nil {
+		t.mu.Lock()
+		t.dirty = true
+		t.mu.Unlock()
 	}
 }
 
@@ -128,20 +140,20 @@ func encodePeers(peers map[int32][]peer) []byte {
 
 // loadPeers reads the known progress of other nodes. Unreadable entries are dropped: they protect other
 // nodes, which have other peers.
-func (d *Dir) loadPeers() {
-	values, err := readProperties(d.fsys, d.Path(peersName))
+func (t *peerTable) loadPeers() {
+	values, err := t.dir.read(peersName)
 	if err != nil {
 		if !vfs.IsNotExist(err) {
-			d.noteDamage(peersName, err)
+			t.dir.noteDamage(peersName, err)
 		}
 		return
 	}
-	d.peers = map[int32][]peer{}
+	t.byNode = map[int32][]peer{}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		id, _, _ := strings.Cut(key, ".")
 		node, err := parseNodeID(id)
 		fields := strings.Split(values[key], ",")
-		if err != nil || len(fields) != 4 || len(d.peers[node]) == maxDirectories {
+		if err != nil || len(fields) != 4 || len(t.byNode[node]) == maxDirectories {
 			continue
 		}
 		p := peer{directory: fields[0]}
@@ -151,7 +163,7 @@ func (d *Dir) loadPeers() {
 			}
 		}
 		if err == nil {
-			d.peers[node] = append(d.peers[node], p)
+			t.byNode[node] = append(t.byNode[node], p)
 		}
 	}
 }

@@ -30,7 +30,7 @@ type Pins struct {
 // recognises the error of a directory in which nothing was stored.
 func (d *Dir) Pins() (Pins, error) {
 	pins := Pins{Partitions: map[string]bool{}}
-	values, err := readProperties(d.fsys, d.Path(pinsName))
+	values, err := d.folder.read(pinsName)
 	if err == nil && values["version"] != pinsVersion {
 		err = fmt.Errorf("it has version %q, want %s", values["version"], pinsVersion)
 	}
@@ -54,5 +54,5 @@ func (d *Dir) SetPins(pins Pins) error {
 	for _, partition := range slices.Sorted(maps.Keys(pins.Partitions)) {
 		text = fmt.Appendf(text, "pin.%s=true\n", partition)
 	}
-	return d.writeProperties(pinsName, text)
+	return d.folder.writeProperties(pinsName, text)
 }

@@ -45,7 +45,7 @@ func (d *Dir) places() []place {
 			number, _, _ := strings.Cut(name, ".")
 			return len(number) == 10 && strings.Trim(number, "0123456789") == ""
 		}},
-		{d.path, func(name string) bool {
+		{d.folder.path, func(name string) bool {
 			return name == topicsName || name == "metadata" || isShardFolder(name) ||
 				slices.ContainsFunc([]string{historyName, shardsName, marksName}, func(file string) bool {
 					return strings.HasPrefix(name, file)
@@ -79,7 +79,7 @@ func (d *Dir) Others() []int32 {
 // Replace sets the data aside and gives the directory a new id. It fails without space for a second
 // copy. Nobody else may use the directory meanwhile. After an error the caller calls MaybeUndoReplacement.
 func (d *Dir) Replace() error {
-	if err := d.checkSpace(); err != nil {
+	if err := d.folder.checkSpace(d.places()); err != nil {
 		return err
 	}
 	shards, err := d.Shards()
@@ -89,10 +89,10 @@ func (d *Dir) Replace() error {
 	old, marks := d.identity(), d.ShardMarks()
 	d.forgetHistory()
 	for _, p := range d.places() {
-		if err := vfs.MkdirAllSync(d.fsys, p.aside(old.directoryID)); err != nil {
+		if err := vfs.MkdirAllSync(d.folder.fsys, p.aside(old.directoryID)); err != nil {
 			return err
 		}
-		if err := d.move(p.dir, p.aside(old.directoryID), p.ours); err != nil {
+		if err := d.folder.move(p.dir, p.aside(old.directoryID), p.ours); err != nil {
 			return err
 		}
 	}
@@ -102,7 +102,8 @@ func (d *Dir) Replace() error {
 	if !old.copied {
 		old.birth = ""
 	}
-	if err := d.writeProperties(path.Join(replacedPrefix+old.directoryID, metaName), old.encode()); err != nil {
+	oldName := path.Join(replacedPrefix+old.directoryID, metaName)
+	if err := d.folder.writeProperties(oldName, old.encode()); err != nil {
 		return err
 	}
 	next := meta{
@@ -121,39 +122,24 @@ func (d *Dir) keepFurtherDisks(shards Shards, marks map[string]Mark) error {
 	return errors.Join(d.SetShards(shards), d.SetShardMarks(marks))
 }
 
-func (d *Dir) checkSpace() error {
+func (f *folder) checkSpace(places []place) error {
 	var need int64
-	for _, p := range d.places() {
-		need += d.sizeOf(p.dir, p.ours)
+	for _, p := range places {
+		need += f.sizeOf(p.dir, p.ours)
 	}
-	space, err := d.fsys.Free(d.path)
+	space, err := f.fsys.Free(f.path)
 	if err == nil && space.Free < need {
 		err = fmt.Errorf("a second copy of its data takes %d MiB, and %d MiB are free", need>>20, space.Free>>20)
 	}
 	return err
 }
 
-func everything(string) bool { return true }
-
-// sizeOf estimates the bytes of the chosen entries of a folder, without those that cannot be read.
-func (d *Dir) sizeOf(dir string, chosen func(string) bool) (bytes int64) {
-	_ = d.each(dir, chosen, func(name string) error { // An estimate has no error.
-		if info, err := d.fsys.Stat(name); err == nil && info.IsDir {
-			bytes += d.sizeOf(name, everything)
-		} else {
-			bytes += info.Size - info.Holes
-		}
-		return nil
-	})
-	return bytes
-}
-
 func (d *Dir) forgetHistory() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.closeHistory()
-	d.history, d.historyFile = history{}, nil
-	d.mark.Store(nil)
+	d.history.close()
+	d.history.content, d.history.handle = history{}, nil
+	d.history.mark.Store(nil)
 }
 
 // MaybeUndoReplacement brings the old files back, unless the cluster has accepted the new directory. The WAL
@@ -166,15 +152,15 @@ func (d *Dir) MaybeUndoReplacement() error {
 	}
 	for _, p := range d.places() {
 		aside := p.aside(d.ID())
-		if _, err := d.fsys.Stat(aside); err != nil {
+		if _, err := d.folder.fsys.Stat(aside); err != nil {
 			continue // If there are files nevertheless, the directory is refused as incomplete.
 		}
-		err := d.write(d.identity()) // After a failed Replace the disk may have the new identity.
+		err := d.folder.writeMeta(d.identity()) // After a failed Replace the disk may have the new identity.
 		if err == nil {
-			err = d.move(aside, p.dir, p.ours)
+			err = d.folder.move(aside, p.dir, p.ours)
 		}
 		if err == nil {
-			err = d.remove(p.dir, func(name string) bool { return name == path.Base(aside) })
+			err = d.folder.remove(p.dir, func(name string) bool { return name == path.Base(aside) })
 		}
 		if err != nil {
 			return fmt.Errorf("bring back the files in %s: %w", aside, err)
@@ -185,7 +171,7 @@ func (d *Dir) MaybeUndoReplacement() error {
 
 // restoreIdentity removes the files of a new directory, and takes the old identity again.
 func (d *Dir) restoreIdentity(aside string) error {
-	values, err := readProperties(d.fsys, path.Join(aside, metaName))
+	values, err := readProperties(d.folder.fsys, path.Join(aside, metaName))
 	if err != nil {
 		return err
 	}
@@ -194,17 +180,17 @@ func (d *Dir) restoreIdentity(aside string) error {
 		return err
 	}
 	for _, p := range d.places() {
-		if _, err := d.fsys.Stat(p.aside(old.directoryID)); err != nil {
+		if _, err := d.folder.fsys.Stat(p.aside(old.directoryID)); err != nil {
 			return err // The volume is not mounted, or is another one.
 		}
 		restored := func(name string) bool { // by the operator, after a crash has left the old files aside
-			owner := wal.OwnerOf(d.fsys, path.Join(p.dir, name))
+			owner := wal.OwnerOf(d.folder.fsys, path.Join(p.dir, name))
 			return p.ours(name) && base64.RawURLEncoding.EncodeToString(owner[:]) == old.directoryID
 		}
-		if err := d.move(p.dir, p.aside(old.directoryID), restored); err != nil {
+		if err := d.folder.move(p.dir, p.aside(old.directoryID), restored); err != nil {
 			return err
 		}
-		if err := d.remove(p.dir, p.ours); err != nil {
+		if err := d.folder.remove(p.dir, p.ours); err != nil {
 			return err
 		}
 	}
@@ -216,12 +202,12 @@ func (d *Dir) restoreIdentity(aside string) error {
 // deletes. The caller must know that the new copy is complete.
 func (d *Dir) DiscardReplaced() error {
 	replaced := func(name string) bool { return strings.HasPrefix(name, replacedPrefix) }
-	err := d.each(d.path, replaced, func(aside string) error {
-		return errors.Join(d.keepStrays(aside), d.each(aside, isShardFolder, d.keepFromShard))
+	err := d.folder.each(d.folder.path, replaced, func(aside string) error {
+		return errors.Join(d.folder.keepStrays(aside), d.folder.each(aside, isShardFolder, d.folder.keepFromShard))
 	})
 	for _, p := range d.places() {
 		if err == nil {
-			err = d.remove(p.dir, replaced)
+			err = d.folder.remove(p.dir, replaced)
 		}
 	}
 	if err != nil {
@@ -231,55 +217,16 @@ func (d *Dir) DiscardReplaced() error {
 }
 
 // keepStrays brings back the folders of unknown partitions.
-func (d *Dir) keepStrays(from string) error {
+func (f *folder) keepStrays(from string) error {
 	stray := func(name string) bool { return strings.HasSuffix(name, "-stray") }
-	return d.move(path.Join(from, topicsName), d.Path(topicsName), stray)
+	return f.move(path.Join(from, topicsName), f.join(topicsName), stray)
 }
 
 // keepFromShard also brings back what a salvage has left in a shard.
-func (d *Dir) keepFromShard(shard string) error {
+func (f *folder) keepFromShard(shard string) error {
 	salvaged := func(name string) bool { return strings.HasPrefix(name, ".salvaged-") }
-	err := d.each(shard, salvaged, func(name string) error {
-		return d.fsys.Rename(name, d.Path(path.Base(name)+"-"+path.Base(shard)))
+	err := f.each(shard, salvaged, func(name string) error {
+		return f.fsys.Rename(name, f.join(path.Base(name)+"-"+path.Base(shard)))
 	})
-	return errors.Join(err, d.keepStrays(shard), d.fsys.SyncDir(d.path), d.fsys.SyncDir(shard))
-}
-
-// each calls fn with the paths of the chosen entries of a folder. A missing folder has none.
-func (d *Dir) each(dir string, chosen func(string) bool, fn func(name string) error) error {
-	names, err := d.fsys.List(dir)
-	if vfs.IsNotExist(err) {
-		return nil
-	}
-	for _, name := range names {
-		if err == nil && chosen(name) {
-			err = fn(path.Join(dir, name))
-		}
-	}
-	return err
-}
-
-// move durably moves the chosen entries of a folder.
-func (d *Dir) move(from, to string, chosen func(string) bool) error {
-	if _, err := d.fsys.Stat(from); vfs.IsNotExist(err) {
-		return nil
-	}
-	rename := func(name string) error { return d.fsys.Rename(name, path.Join(to, path.Base(name))) }
-	return errors.Join(d.each(from, chosen, rename), d.fsys.SyncDir(to), d.fsys.SyncDir(from))
-}
-
-// remove durably removes the chosen entries of a folder, with their contents.
-func (d *Dir) remove(dir string, chosen func(string) bool) error {
-	return errors.Join(d.each(dir, chosen, d.removeTree), d.fsys.SyncDir(dir))
-}
-
-// removeTree tries the name itself first, so that it does not follow a symbolic link.
-func (d *Dir) removeTree(name string) error {
-	if d.fsys.Remove(name) == nil {
-		return nil
-	}
-	if err := d.each(name, everything, d.removeTree); err != nil {
-		return err
-	}
-	return d.fsys.Remove(name)
+	return errors.Join(err, f.keepStrays(shard), f.fsys.SyncDir(f.path), f.fsys.SyncDir(shard))
 }

@@ -15,84 +15,91 @@ func (d *Dir) Scrub(disk *scrubio.Disk) {
 	d.scrubShards(disk)
 	d.addressesMu.Lock()
 	defer d.addressesMu.Unlock()
-	d.ensureProperties(disk, d.addresses, addressesName, addressesName+copySuffix)
+	d.folder.ensureProperties(disk, d.addresses, addressesName, addressesName+copySuffix)
 }
 
 func (d *Dir) scrubShards(disk *scrubio.Disk) {
 	d.shardsMu.Lock()
 	defer d.shardsMu.Unlock()
-	d.ensureProperties(disk, d.shards, shardsName, shardsName+copySuffix)
-	d.ensureProperties(disk, d.marks, marksName)
+	d.folder.ensureProperties(disk, d.shards, shardsName, shardsName+copySuffix)
+	d.folder.ensureProperties(disk, d.marks, marksName)
 }
 
-func (d *Dir) compareProperties(disk *scrubio.Disk, name string, text []byte) error {
+func (f *folder) compareProperties(disk *scrubio.Disk, name string, text []byte) error {
 	want, _ := withChecksum(text) // This package has encoded the text.
-	return disk.Compare(d.Path(name), want)
+	return disk.Compare(f.join(name), want)
 }
 
 // ensureProperties writes those of the named files again that differ from text. A nil text is not known.
-func (d *Dir) ensureProperties(disk *scrubio.Disk, text []byte, names ...string) {
+func (f *folder) ensureProperties(disk *scrubio.Disk, text []byte, names ...string) {
 	if text == nil {
 		return
 	}
 	for _, name := range names {
-		disk.Ensure(func() error { return d.compareProperties(disk, name, text) },
-			func() error { return d.writeProperties(name, text) })
+		disk.Ensure(func() error { return f.compareProperties(disk, name, text) },
+			func() error { return f.writeProperties(name, text) })
 	}
 }
 
 // scrubIdentity reads without the lock at first, because the WAL and the links wait for it.
 func (d *Dir) scrubIdentity(disk *scrubio.Disk) {
 	d.mu.Lock()
-	m, h := d.meta, d.history
+	m, h := d.meta, d.history.content
 	d.mu.Unlock()
-	if d.checkLock() == nil && d.checkMeta(disk, m) == nil && d.checkHistory(disk, h) == nil &&
-		d.checkHistoryCopy(disk, h) == nil {
+	if d.folder.checkLock() == nil && d.folder.checkMeta(disk, m) == nil && d.history.check(disk, h) == nil &&
+		d.history.checkCopy(disk, h) == nil {
 		return
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	disk.Ensure(d.checkLock, func() error {
-		removed := d.lock
-		if err := d.takeLock(); err != nil {
+	disk.Ensure(d.folder.checkLock, func() error {
+		lock, err := d.folder.takeLock()
+		if err != nil {
 			return err
 		}
+		removed := d.lock
+		d.lock = lock
 		return removed.Close()
 	})
-	disk.Ensure(func() error { return d.checkMeta(disk, d.meta) }, func() error { return d.write(d.meta) })
-	disk.Ensure(func() error { return d.checkHistory(disk, d.history) }, func() error {
-		d.closeHistory()
-		d.historyFile = nil
-		return d.record(&d.history)
+	disk.Ensure(func() error { return d.folder.checkMeta(disk, d.meta) },
+		func() error { return d.folder.writeMeta(d.meta) })
+	d.history.scrub(disk)
+}
+
+func (s *historyFile) scrub(disk *scrubio.Disk) {
+	disk.Ensure(func() error { return s.check(disk, s.content) }, func() error {
+		s.close()
+		s.handle = nil
+		return s.write(&s.content)
 	})
-	disk.Ensure(func() error { return d.checkHistoryCopy(disk, d.history) }, func() error {
-		return vfs.WriteFileSync(d.fsys, d.Path(historyName+copySuffix), d.history.encode())
+	disk.Ensure(func() error { return s.checkCopy(disk, s.content) }, func() error {
+		return vfs.WriteFileSync(s.dir.fsys, s.dir.join(historyName+copySuffix), s.content.encode())
 	})
 }
 
 // checkLock finds a removed lock file, without which a second process could open the directory.
-func (d *Dir) checkLock() error {
-	_, err := d.fsys.Stat(d.Path(lockName))
+func (f *folder) checkLock() error {
+	_, err := f.fsys.Stat(f.join(lockName))
 	return err
 }
 
-func (d *Dir) checkMeta(disk *scrubio.Disk, want meta) (err error) {
+func (f *folder) checkMeta(disk *scrubio.Disk, want meta) (err error) {
 	for _, name := range []string{metaName, metaName + copySuffix} {
 		if err == nil && !want.copied {
-			want.birth, err = birthOf(d.fsys.Open, d.Path(name))
+			want.birth, err = birthOf(f.fsys.Open, f.join(name))
 		}
 		if err == nil {
-			err = d.compareProperties(disk, name, want.encode())
+			err = f.compareProperties(disk, name, want.encode())
 		}
 	}
 	return err
 }
 
-func (d *Dir) checkHistory(disk *scrubio.Disk, want history) error {
+func (s *historyFile) check(disk *scrubio.Disk, want history) error {
 	if want.writes == 0 {
 		return nil
 	}
-	return disk.Verify(d.Path(historyName), func(data []byte) bool {
+	return disk.Verify(s.dir.join(historyName), func(data []byte) bool {
 		if len(data) != 2*slotBytes {
 			return false
 		}
@@ -102,11 +109,11 @@ func (d *Dir) checkHistory(disk *scrubio.Disk, want history) error {
 	})
 }
 
-func (d *Dir) checkHistoryCopy(disk *scrubio.Disk, want history) error {
+func (s *historyFile) checkCopy(disk *scrubio.Disk, want history) error {
 	if want.writes == 0 {
 		return nil
 	}
-	return disk.Verify(d.Path(historyName+copySuffix), isWholeSlot)
+	return disk.Verify(s.dir.join(historyName+copySuffix), isWholeSlot)
 }
 
 func isWholeSlot(slot []byte) bool {
@@ -115,13 +122,13 @@ func isWholeSlot(slot []byte) bool {
 }
 
 // scrubPeers skips a file that the next FlushPeers replaces anyway.
-func (d *Dir) scrubPeers(disk *scrubio.Disk) {
-	d.flushMu.Lock()
-	defer d.flushMu.Unlock()
-	d.peersMu.Lock()
-	peers, dirty := maps.Clone(d.peers), d.dirty
-	d.peersMu.Unlock()
+func (t *peerTable) scrubPeers(disk *scrubio.Disk) {
+	t.flushMu.Lock()
+	defer t.flushMu.Unlock()
+	t.mu.Lock()
+	peers, dirty := maps.Clone(t.byNode), t.dirty
+	t.mu.Unlock()
 	if !dirty && len(peers) > 0 {
-		d.ensureProperties(disk, encodePeers(peers), peersName)
+		t.dir.ensureProperties(disk, encodePeers(peers), peersName)
 	}
 }

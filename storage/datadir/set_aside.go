@@ -17,19 +17,19 @@ const removedPrefix = ".removed-"
 func (d *Dir) SetAside() (string, error) {
 	// Each call has its own name, since a failed start in between may have created some entries again.
 	aside := d.Path(removedPrefix + newID())
-	if err := vfs.MkdirAllSync(d.fsys, aside); err != nil {
+	if err := vfs.MkdirAllSync(d.folder.fsys, aside); err != nil {
 		return "", err
 	}
-	names, err := d.fsys.List(d.path)
+	names, err := d.folder.fsys.List(d.folder.path)
 	if err != nil {
 		return "", err
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return harmless(name) || name == metaName })
 	for _, name := range append(names, metaName) {
-		if err := d.fsys.Rename(d.Path(name), path.Join(aside, name)); err != nil {
+		if err := d.folder.fsys.Rename(d.Path(name), path.Join(aside, name)); err != nil {
 			return "", err
 		}
-		if err := errors.Join(d.fsys.SyncDir(aside), d.fsys.SyncDir(d.path)); err != nil {
+		if err := errors.Join(d.folder.fsys.SyncDir(aside), d.folder.fsys.SyncDir(d.folder.path)); err != nil {
 			return "", err
 		}
 	}

@@ -28,19 +28,19 @@ func (d *Dir) IsShard() bool { return d.identity().shardOf != "" }
 
 // checkMounted refuses a shard that has been used and has no identity now. It comes before anything is
 // written, since that would go to the disk below the mount point.
-func (d *Dir) checkMounted() error {
-	if d.parent.Owner != "" && !d.parent.Used {
-		if _, err := d.fsys.Stat(path.Dir(d.path)); vfs.IsNotExist(err) {
-			return d.refuse("is new, and the folder above it does not exist; correct data_dirs, or mount the disk")
+func (f *folder) checkMounted(parent Parent) error {
+	if parent.Owner != "" && !parent.Used {
+		if _, err := f.fsys.Stat(path.Dir(f.path)); vfs.IsNotExist(err) {
+			return f.refuse("is new, and the folder above it does not exist; correct data_dirs, or mount the disk")
 		}
 	}
-	if !d.parent.Used {
+	if !parent.Used {
 		return nil
 	}
-	if _, err := d.fsys.Stat(d.Path(formattedName)); err == nil {
+	if _, err := f.fsys.Stat(f.join(formattedName)); err == nil {
 		return nil
 	}
-	return CheckMounted(d.fsys, d.path)
+	return CheckMounted(f.fsys, f.path)
 }
 
 // CheckMounted returns an error if the directory of a shard has lost its identity, or cannot be read.
@@ -78,26 +78,26 @@ func Format(fsys vfs.FS, dir string) error {
 }
 
 // removeFormatted removes the file of Format once the directory has an identity.
-func (d *Dir) removeFormatted() error {
-	if _, err := d.fsys.Stat(d.Path(formattedName)); err != nil {
+func (f *folder) removeFormatted() error {
+	if _, err := f.fsys.Stat(f.join(formattedName)); err != nil {
 		return nil
 	}
-	return d.fsys.Remove(d.Path(formattedName)) // If that is lost with the power, the next start repeats it.
+	return f.fsys.Remove(f.join(formattedName)) // If that is lost with the power, the next start repeats it.
 }
 
 // checkParent refuses a directory that belongs to another data directory than expected.
-func (d *Dir) checkParent(m meta) error {
+func (f *folder) checkParent(m meta, parent Parent) error {
 	switch {
-	case m.shardOf == d.parent.Owner:
+	case m.shardOf == parent.Owner:
 		return nil
-	case d.parent.Owner == "":
-		return d.refuse("is a further disk of node %d, and not its data directory; list it in data_dirs, and "+
+	case parent.Owner == "":
+		return f.refuse("is a further disk of node %d, and not its data directory; list it in data_dirs, and "+
 			"name the directory that has the folder metadata in data_dir", m.nodeID)
 	case m.shardOf == "":
-		return d.refuse("is a data directory of its own, and no further disk; name it in data_dir, or use " +
+		return f.refuse("is a data directory of its own, and no further disk; name it in data_dir, or use " +
 			"an empty directory")
 	}
-	return &RefusedError{Dir: d.path, Transient: true, Reason: "has replicas of another data directory than " +
+	return &RefusedError{Dir: f.path, Transient: true, Reason: "has replicas of another data directory than " +
 		"the one in data_dir; check that setting, and mount its volume; only if that is lost, a node of a " +
 		"cluster copies everything from the others once this directory is empty too, and a single node keeps " +
 		"these replicas with chronik-server storage salvage"}

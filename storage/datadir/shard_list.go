@@ -38,9 +38,9 @@ type Shards map[string]Shard
 func (d *Dir) Shards() (Shards, error) {
 	d.shardsMu.Lock()
 	defer d.shardsMu.Unlock()
-	values, err := readProperties(d.fsys, d.Path(shardsName))
+	values, err := d.folder.read(shardsName)
 	if err != nil && !isOwnFault(err) {
-		if second, secondErr := readProperties(d.fsys, d.Path(shardsName+copySuffix)); secondErr == nil {
+		if second, secondErr := d.folder.read(shardsName + copySuffix); secondErr == nil {
 			values, err = second, nil
 		}
 	}
@@ -55,8 +55,8 @@ func (d *Dir) Shards() (Shards, error) {
 	case isOwnFault(err):
 		return nil, err
 	case spread:
-		return nil, d.refuse("has lost both copies of %s, which lists its disks (%v); mount all disks, and run "+
-			"chronik-server storage salvage", shardsName, err)
+		return nil, d.folder.refuse("has lost both copies of %s, which lists its disks (%v); mount all disks, "+
+			"and run chronik-server storage salvage", shardsName, err)
 	}
 	return Shards{}, nil // No shard has had a replica yet.
 }
@@ -86,7 +86,7 @@ func (d *Dir) writeShards(list Shards) error {
 	d.shards = nil // The scrubber has nothing to compare with until both copies are known again.
 	text := list.encode()
 	for _, name := range []string{shardsName + copySuffix, shardsName} {
-		if err := d.writeProperties(name, text); err != nil {
+		if err := d.folder.writeProperties(name, text); err != nil {
 			return fmt.Errorf("write the list of shards: %w", err)
 		}
 	}
@@ -96,7 +96,7 @@ func (d *Dir) writeShards(list Shards) error {
 
 // restoreShards writes the list again if its copies differ.
 func (d *Dir) restoreShards() error {
-	if !d.outdated[shardsName] {
+	if !d.folder.outdated[shardsName] {
 		return nil
 	}
 	stored, err := d.Shards()
@@ -209,7 +209,7 @@ const marksName = "shards.seen"
 // ShardMarks returns what SetShardMarks has stored. A damaged file has no marks.
 func (d *Dir) ShardMarks() map[string]Mark {
 	marks := map[string]Mark{}
-	values, err := readProperties(d.fsys, d.Path(marksName))
+	values, err := d.folder.read(marksName)
 	if err != nil {
 		return marks
 	}
@@ -232,7 +232,7 @@ func (d *Dir) SetShardMarks(marks map[string]Mark) error {
 	d.shardsMu.Lock()
 	defer d.shardsMu.Unlock()
 	d.marks = nil
-	err := d.writeProperties(marksName, text)
+	err := d.folder.writeProperties(marksName, text)
 	if err == nil {
 		d.marks = text
 	}
