@@ -78,13 +78,13 @@ func (s *Store) loadBlock(group wal.GroupID, r *run) (*block, error) {
 		return b, nil
 	}
 	data := make([]byte, r.count*entrySize)
-	h, err := s.acquire(r.file, true)
+	h, err := s.handles.acquire(r.file, true)
 	if errors.Is(err, ErrGone) || vfs.IsNoDescriptor(err) {
 		return nil, err
 	}
 	if err == nil {
 		_, _ = h.file.ReadAt(data, int64(r.position)) // the checksum also detects a failed read
-		s.release(h)
+		s.handles.release(h)
 	}
 	b := &block{entries: decodeEntries(data)}
 	if crc32.Checksum(data, castagnoli) != r.crc {

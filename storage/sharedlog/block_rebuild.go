@@ -17,7 +17,7 @@ func (b *Batch) IsGap() bool { return b.position == 0 }
 // rebuildBlock finds the entries of a run by a scan of its file. If it finds all, it writes them over the
 // damaged ones.
 func (s *Store) rebuildBlock(group wal.GroupID, r *run, damaged []entry) ([]entry, error) {
-	batches, err := s.scan(r.file)
+	batches, err := s.dir.scan(r.file)
 	if r.file.gone.Load() {
 		return nil, ErrGone
 	}
@@ -40,10 +40,10 @@ func (s *Store) rebuildBlock(group wal.GroupID, r *run, damaged []entry) ([]entr
 	}
 	data := appendEntries(nil, whole.block.entries)
 	if whole.count < r.count || crc32.Checksum(data, castagnoli) != r.crc {
-		s.markDamaged(r.file)
+		s.dir.markDamaged(r.file)
 		return r.withGaps(slices.DeleteFunc(own, func(b placed) bool { return b.next > r.next }), damaged), nil
 	}
-	if index, err := s.fs.OpenReadWrite(s.indexPath(r.file)); err == nil {
+	if index, err := s.dir.fs.OpenReadWrite(s.dir.indexPath(r.file)); err == nil {
 		_, _ = index.WriteAt(data, int64(r.position)) // a failure costs another scan
 		_ = index.Close()
 	}
@@ -112,8 +112,8 @@ func (s *Store) RetryGap(group wal.GroupID, offset protocol.Offset) {
 }
 
 // scan returns the batches of a kept file that can be read. It fails only for want of descriptors.
-func (s *Store) scan(f *file) (batches []placed, err error) {
-	err = wal.Scan(s.fs, s.dir, f.sequence, func(position int64, group wal.GroupID, data []byte) {
+func (d directory) scan(f *file) (batches []placed, err error) {
+	err = wal.Scan(d.fs, d.path, f.sequence, func(position int64, group wal.GroupID, data []byte) {
 		if b, ok := place(position, group, data); ok {
 			batches = append(batches, b)
 		}
@@ -125,9 +125,9 @@ func (s *Store) scan(f *file) (batches []placed, err error) {
 }
 
 // scanRuns returns the runs of a kept file as its index would list them, with their entries.
-func (s *Store) scanRuns(f *file) ([]groupRun, error) {
-	scanned, unshared := New(s.fs, s.dir, nil), &file{sequence: f.sequence}
-	batches, err := scanned.scan(f)
+func (d directory) scanRuns(f *file) ([]groupRun, error) {
+	scanned, unshared := new(streamTable), &file{sequence: f.sequence}
+	batches, err := d.scan(f)
 	for i := range batches {
 		scanned.addBatch(unshared, &batches[i])
 	}

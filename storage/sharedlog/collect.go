@@ -3,7 +3,6 @@ package sharedlog
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"sort"
 
@@ -36,28 +35,6 @@ type Extent struct {
 type claimList []Claim
 
 type claimTable map[wal.GroupID]claimList
-
-// claimsByOwner returns the claims of all durable checkpoints at one moment.
-func (s *Store) claimsByOwner() map[wal.GroupID][]Claim {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return maps.Clone(s.claims)
-}
-
-// claimsByWriter returns all claims by the group that wrote the batches.
-func (s *Store) claimsByWriter() claimTable {
-	byOwner := s.claimsByOwner()
-	table := make(claimTable, len(byOwner))
-	for _, claims := range byOwner {
-		for _, c := range claims {
-			table[c.Group] = append(table[c.Group], c)
-		}
-	}
-	for group, list := range table {
-		table[group] = Merge(list)
-	}
-	return table
-}
 
 // Merge sorts claims by offset and joins those that touch, in place. It ignores their groups.
 func Merge(claims []Claim) []Claim {
@@ -120,7 +97,7 @@ func (s *Store) Collect() ([]Usage, error) {
 		summary.addUsages()
 	}
 	for _, group := range s.streams.groups() {
-		s.collectStream(group, claims[group])
+		s.streams.collectStream(group, claims[group])
 	}
 	for i := range usages {
 		u := &usages[i]
@@ -137,7 +114,7 @@ func (s *Store) measure(f *file) error {
 	if f.size > 0 {
 		return nil
 	}
-	info, err := s.fs.Stat(s.logPath(f))
+	info, err := s.dir.fs.Stat(s.dir.logPath(f))
 	if err == nil || vfs.IsNotExist(err) {
 		f.size, f.batchBytes = info.Size, s.batchBytes(f)
 		f.extent.CompareAndSwap(0, uint32(f.size))
@@ -149,9 +126,9 @@ func (s *Store) measure(f *file) error {
 func (s *Store) batchBytes(f *file) (bytes int64) {
 	var runs []groupRun
 	if f.indexed.Load() {
-		runs, _ = s.readSummaries(f) // The result only decides which files are sorted for space.
+		runs, _ = s.dir.readSummaries(f) // The result only decides which files are sorted for space.
 	} else {
-		runs = s.runsIn(f)
+		runs = s.streams.runsIn(f)
 	}
 	for i := range runs {
 		bytes += int64(runs[i].bytes)
@@ -163,12 +140,12 @@ func (s *Store) batchBytes(f *file) (bytes int64) {
 const collectRuns = 512
 
 // collectStream adds the runs of a group to file.usage, and drops the dead ones.
-func (s *Store) collectStream(group wal.GroupID, claims claimList) {
+func (t *streamTable) collectStream(group wal.GroupID, claims claimList) {
 	for next, more := uint32(0), true; more; {
 		more = false
-		s.streams.read(group, func(st *stream) {
+		t.read(group, func(st *stream) {
 			next, more = st.collect(next, claims)
-			s.streams.maybeRemove(group, st)
+			t.maybeRemove(group, st)
 		})
 	}
 }
@@ -243,7 +220,7 @@ func (s *Store) Extents(sequence uint32, onlyFragmented bool) ([]Extent, error) 
 	}
 	runs, fragmented, err := s.offloadedRuns(f)
 	if err != nil {
-		return nil, fmt.Errorf("list the batches of %s: %w", s.logPath(f), err)
+		return nil, fmt.Errorf("list the batches of %s: %w", s.dir.logPath(f), err)
 	}
 	if f.summary == nil {
 		return s.extentsInMemory(sequence, onlyFragmented), nil
@@ -272,36 +249,17 @@ func (s *Store) extentsInMemory(sequence uint32, onlyFragmented bool) []Extent {
 	})
 }
 
-// claimedOf returns the parts of the claims that lie within the offsets that stored gives for their group.
-func (s *Store) claimedOf(stored func(wal.GroupID) Claim) (extents []Extent) {
-	for owner, claims := range s.claimsByOwner() {
-		for _, c := range claims {
-			within := stored(c.Group)
-			if c.Base, c.Next = max(c.Base, within.Base), min(c.Next, within.Next); c.Base < c.Next {
-				extents = append(extents, Extent{owner, c})
-			}
-		}
-	}
-	return extents
-}
-
-func (s *Store) file(sequence uint32) *file {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.files[sequence]
-}
-
 // Drop gives up a file for which Collect has found no live bytes. It deletes the file if a reader or a socket
 // may still use its content. Otherwise it returns true, and the caller passes the file to wal.WAL.Reuse.
 func (s *Store) Drop(sequence uint32) (reusable bool, err error) {
 	f := s.file(sequence)
-	reusable = s.closeForGood(f) && !f.sent.Load() && !f.damaged.Load()
+	reusable = s.handles.closeForGood(f) && !f.sent.Load() && !f.damaged.Load()
 	if f.damaged.Load() {
-		_ = s.fs.Remove(s.markerPath(f)) // the next start removes a marker without a file
+		_ = s.dir.fs.Remove(s.dir.markerPath(f)) // the next start removes a marker without a file
 	}
-	err = s.fs.Remove(s.indexPath(f))
+	err = s.dir.fs.Remove(s.dir.indexPath(f))
 	if !reusable && (err == nil || vfs.IsNotExist(err)) {
-		err = s.fs.Remove(s.logPath(f))
+		err = s.dir.fs.Remove(s.dir.logPath(f))
 	}
 	if err != nil && !vfs.IsNotExist(err) {
 		return false, err

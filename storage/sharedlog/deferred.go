@@ -85,7 +85,7 @@ func (p *Pieces) readDeferred(data []byte, offset int64) (done int, err error) {
 	if !p.isReplaced(offset) {
 		done, err = p.readStored(data, offset)
 		if failed := p.firstFailed(data, done, offset); failed != nil && !p.isReplaced(failed.offset) {
-			p.store.markDamaged(failed.handle.of)
+			p.store.dir.markDamaged(failed.handle.of)
 			if failed.offset < max(offset, p.returned.Load()) { // The batch may be sent already.
 				return 0, errChanged
 			}

@@ -49,7 +49,7 @@ func (f *fixture) send(p *Pieces, isAligned bool) (sent []byte) {
 func (f *fixture) flip(offset protocol.Offset, at int64) {
 	b, err := f.Find(1, offset)
 	f.must(err)
-	f.must(f.disk.FlipBit(f.logPath(b.file), b.position+at, 0))
+	f.must(f.disk.FlipBit(f.dir.logPath(b.file), b.position+at, 0))
 }
 
 func TestDeferredBatchesAreSentAsStored(t *testing.T) {

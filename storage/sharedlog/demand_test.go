@@ -135,7 +135,7 @@ func TestSmallBatchesAreSentFromWhereTheyWereVerified(t *testing.T) {
 	f.must(err)
 	last, err := f.Find(1, 42)
 	f.must(err)
-	f.must(f.disk.FlipBit(f.logPath(last.file), last.position+100, 0))
+	f.must(f.disk.FlipBit(f.dir.logPath(last.file), last.position+100, 0))
 	f.must(comparePieces(p, want))
 	if got := p.Memory(7); !bytes.Equal(got, want[7:len(f.batches[1][0])+len(f.batches[1][1])]) {
 		t.Errorf("got %d bytes in the first buffer", len(got))

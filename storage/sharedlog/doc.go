@@ -5,6 +5,10 @@
 // The Store is the wal.Keeper. It notes the place of every batch that the WAL writes, and takes over each
 // file that no replay needs any more. Such a file is called kept.
 //
+// The Store moves runs between memory, indexes and summary files. Its parts know nothing of it: inventory has
+// the files and the claims, streamTable the runs and their addresses, handles the open files, blockCache the
+// entries of indexed runs, and directory the names and formats of the files.
+//
 // # Runs and addresses
 //
 // A run is a sequence of batches of one Raft group in one file, with consecutive offsets and one leader

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -35,7 +34,7 @@ func (s *Store) Blank(sequence uint32) (int64, error) {
 	if blanks.Damaged || largest >= SendBytes || largest > 0 && s.handles.inUse(f) {
 		return 0, ErrInUse
 	}
-	handle, err := s.fs.OpenReadWrite(s.logPath(f))
+	handle, err := s.dir.fs.OpenReadWrite(s.dir.logPath(f))
 	if err != nil {
 		return 0, err
 	}
@@ -51,7 +50,7 @@ func (s *Store) Replace(sequence uint32) error {
 	if err != nil {
 		return err
 	}
-	original, err := s.fs.Open(s.logPath(f))
+	original, err := s.dir.fs.Open(s.dir.logPath(f))
 	if vfs.IsNotExist(err) {
 		return nil
 	} else if err != nil {
@@ -62,20 +61,20 @@ func (s *Store) Replace(sequence uint32) error {
 	if err != nil {
 		return err
 	}
-	name := s.logPath(f) + ".tmp" // A start removes it.
-	if err = s.writeCopy(original, name, blanks); err == nil {
-		err = s.fs.Rename(name, s.logPath(f))
+	name := s.dir.logPath(f) + ".tmp" // A start removes it.
+	if err = s.dir.writeCopy(original, name, blanks); err == nil {
+		err = s.dir.fs.Rename(name, s.dir.logPath(f))
 	}
 	if err != nil {
-		_ = s.fs.Remove(name) // the error worth telling is err
-		return fmt.Errorf("copy %s: %w", s.logPath(f), err)
+		_ = s.dir.fs.Remove(name) // the error worth telling is err
+		return fmt.Errorf("copy %s: %w", s.dir.logPath(f), err)
 	}
 	s.handles.closeIdle(func(h *handle) bool { return h.of == f })
-	return s.fs.SyncDir(s.dir)
+	return s.dir.fs.SyncDir(s.dir.path)
 }
 
-func (s *Store) writeCopy(original vfs.File, name string, blanks *wal.Blanks) error {
-	target, err := s.fs.Create(name)
+func (d directory) writeCopy(original vfs.File, name string, blanks *wal.Blanks) error {
+	target, err := d.fs.Create(name)
 	if err != nil {
 		return err
 	}
@@ -113,7 +112,7 @@ func (s *Store) claimedSpans(f *file) (spans []wal.Span, wholeRuns bool, err err
 				wholeRuns = false
 			case b.IsGap():
 				return nil, false, fmt.Errorf("%s and its index are damaged, so live and dead bytes cannot be told apart",
-					s.logPath(f))
+					s.dir.logPath(f))
 			default:
 				spans = append(spans, wal.Span{From: b.position, To: b.position + int64(b.Size)})
 			}
@@ -132,7 +131,7 @@ func (s *Store) runsAfterRecount(f *file, claims claimTable) ([]groupRun, error)
 		err = s.recount(f.summary, claims)
 	}
 	if f.summary == nil {
-		runs = s.runsIn(f)
+		runs = s.streams.runsIn(f)
 	}
 	return runs, err
 }
@@ -142,7 +141,7 @@ func (s *Store) runsAfterRecount(f *file, claims claimTable) ([]groupRun, error)
 func (s *Store) findBlanks(f *file, keep []wal.Span) (*wal.Blanks, int, error) {
 	claims, largest := s.claimsByWriter(), 0
 	var needed error
-	blanks, err := wal.FindBlanks(s.fs, s.dir, f.sequence, keep, func(group wal.GroupID, size int, b []byte) {
+	onEntry := func(group wal.GroupID, size int, b []byte) {
 		h, ok := batch.PeekHeader(b)
 		if !ok || h.Size != size {
 			return
@@ -150,9 +149,11 @@ func (s *Store) findBlanks(f *file, keep []wal.Span) (*wal.Blanks, int, error) {
 		largest = max(largest, size)
 		first := Claim{group, h.BaseOffset, h.BaseOffset + 1}
 		if claims[group].offsets(first.Base, first.Next) > 0 && len(s.Stretches(first)) == 0 {
-			needed = fmt.Errorf("%s may hold the missing offset %d of raft group %d", s.logPath(f), first.Base, group)
+			needed = fmt.Errorf("%s may hold the missing offset %d of raft group %d",
+				s.dir.logPath(f), first.Base, group)
 		}
-	})
+	}
+	blanks, err := wal.FindBlanks(s.dir.fs, s.dir.path, f.sequence, keep, onEntry)
 	return blanks, largest, cmp.Or(err, needed)
 }
 
@@ -167,7 +168,7 @@ func (c *handles) inUse(f *file) bool {
 // for a reuse may be under way.
 func (s *Store) RemoveUnreused() error {
 	for ; len(s.dropped) > 0; s.dropped = s.dropped[1:] {
-		if err := s.fs.Remove(wal.FilePath(s.dir, s.dropped[0])); err != nil && !vfs.IsNotExist(err) {
+		if err := s.dir.fs.Remove(wal.FilePath(s.dir.path, s.dropped[0])); err != nil && !vfs.IsNotExist(err) {
 			return err
 		}
 	}
@@ -178,30 +179,8 @@ func (s *Store) RemoveUnreused() error {
 func (s *Store) CheckSuspects() error {
 	for _, f := range s.keptFiles() {
 		if f.suspect {
-			return fmt.Errorf("%s stays as it is, because it may hold batches that are missing", s.logPath(f))
+			return fmt.Errorf("%s stays as it is, because it may hold batches that are missing", s.dir.logPath(f))
 		}
 	}
 	return nil
-}
-
-// TakeWritten reports whether the WAL has got an entry, a removal or a different checkpoint since the last
-// call. Without these, none of its bytes has become dead.
-func (s *Store) TakeWritten() bool { return s.written.Swap(false) }
-
-// Owners returns the groups that have a checkpoint, in no order.
-func (s *Store) Owners() []wal.GroupID {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return slices.Collect(maps.Keys(s.claims))
-}
-
-// ClaimsBeyond reports whether the durable checkpoint of a group claims any offset outside of needed.
-func (s *Store) ClaimsBeyond(owner wal.GroupID, needed []Claim) bool {
-	list := claimList(Merge(needed))
-	s.mu.RLock()
-	claims := s.claims[owner]
-	s.mu.RUnlock()
-	return slices.ContainsFunc(claims, func(c Claim) bool {
-		return list.offsets(c.Base, c.Next) < int64(c.Next-c.Base)
-	})
 }

@@ -141,7 +141,7 @@ func (f *runFinder) read(c *section) (err error) {
 	if f.buffer == nil {
 		f.buffer = sectionBuffers.Get().(*sectionBuffer)
 	}
-	switch f.runs, _, err = f.store.readSection(c, f.buffer); {
+	switch f.runs, _, err = f.store.handles.readSection(c, f.buffer); {
 	case err == nil:
 		f.runs = c.clip(f.runs)
 	case errors.Is(err, ErrGone):
@@ -156,11 +156,9 @@ func (f *runFinder) read(c *section) (err error) {
 
 // Written returns when the file of a batch was last written.
 func (s *Store) Written(b Batch) (time.Time, error) {
-	info, err := s.fs.Stat(s.logPath(b.file))
+	info, err := s.dir.fs.Stat(s.dir.logPath(b.file))
 	return info.ModTime, err
 }
 
 // Dir returns the directory of the WAL.
-func (s *Store) Dir() string { return s.dir }
-
-func (s *Store) logPath(f *file) string { return wal.FilePath(s.dir, f.sequence) }
+func (s *Store) Dir() string { return s.dir.path }

@@ -19,6 +19,7 @@ const (
 // handles are the open WAL files and indexes. Readers share them. No file is opened or closed under
 // the lock, since both may wait for the disk.
 type handles struct {
+	dir    directory
 	mu     sync.Mutex
 	open   map[handleKey]*handle
 	idle   []*handle // least recently used first
@@ -44,24 +45,23 @@ func (c *handles) affords(f *file) bool {
 }
 
 // acquire opens a file or its index for reading. The caller passes the result to release.
-func (s *Store) acquire(f *file, index bool) (*handle, error) {
+func (c *handles) acquire(f *file, index bool) (*handle, error) {
 	key := handleKey{f, index}
-	if h, err := s.handles.use(key, nil); h != nil || err != nil {
-		return h, err
-	}
-	if index {
-		return s.acquireNamed(key, s.indexPath(f))
-	}
-	return s.acquireNamed(key, s.logPath(f))
-}
-
-// acquireNamed is acquire for any file of the Store.
-func (s *Store) acquireNamed(key handleKey, name string) (*handle, error) {
-	c := &s.handles
 	if h, err := c.use(key, nil); h != nil || err != nil {
 		return h, err
 	}
-	opened, err := s.fs.Open(name)
+	if index {
+		return c.acquireNamed(key, c.dir.indexPath(f))
+	}
+	return c.acquireNamed(key, c.dir.logPath(f))
+}
+
+// acquireNamed is acquire for any file of the Store.
+func (c *handles) acquireNamed(key handleKey, name string) (*handle, error) {
+	if h, err := c.use(key, nil); h != nil || err != nil {
+		return h, err
+	}
+	opened, err := c.dir.fs.Open(name)
 	if err != nil {
 		if key.of.gone.Load() { // It was dropped after the first look.
 			err = ErrGone
@@ -97,8 +97,7 @@ func (c *handles) use(key handleKey, opened vfs.File) (*handle, error) {
 	return h, nil
 }
 
-func (s *Store) release(h *handle) {
-	c := &s.handles
+func (c *handles) release(h *handle) {
 	c.mu.Lock()
 	switch h.users--; {
 	case h.users > 0:
@@ -139,10 +138,10 @@ func (c *handles) closeIdle(which func(*handle) bool) {
 }
 
 // closeForGood refuses new readers of a file, and reports whether it has none now.
-func (s *Store) closeForGood(f *file) bool {
+func (c *handles) closeForGood(f *file) bool {
 	f.gone.Store(true)
-	s.handles.closeIdle(func(h *handle) bool { return h.of == f })
-	return !s.handles.inUse(f)
+	c.closeIdle(func(h *handle) bool { return h.of == f })
+	return !c.inUse(f)
 }
 
 // Close closes all files, each as soon as it has no reader.

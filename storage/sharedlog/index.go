@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -47,7 +46,9 @@ type groupRun struct {
 	run
 }
 
-func (s *Store) indexPath(f *file) string { return strings.TrimSuffix(s.logPath(f), ".wal") + ".index" }
+func (d directory) indexPath(f *file) string {
+	return strings.TrimSuffix(d.logPath(f), ".wal") + ".index"
+}
 
 // WriteIndexes writes the index of each kept file that has none, and moves its entries to the cache.
 func (s *Store) WriteIndexes() error {
@@ -55,33 +56,19 @@ func (s *Store) WriteIndexes() error {
 		if f.indexed.Load() || f.suspect {
 			continue
 		}
-		runs := s.runsIn(f)
-		if err := vfs.WriteFileSync(s.fs, s.indexPath(f), encodeIndex(f, runs)); err != nil {
-			_ = s.fs.Remove(s.indexPath(f) + ".tmp") // a full disk needs the space
-			return fmt.Errorf("write %s: %w", s.indexPath(f), err)
+		runs := s.streams.runsIn(f)
+		if err := vfs.WriteFileSync(s.dir.fs, s.dir.indexPath(f), encodeIndex(f, runs)); err != nil {
+			_ = s.dir.fs.Remove(s.dir.indexPath(f) + ".tmp") // a full disk needs the space
+			return fmt.Errorf("write %s: %w", s.dir.indexPath(f), err)
 		}
 		s.dropEntries(f, runs)
 	}
 	return nil
 }
 
-// keptFiles returns the kept files, oldest first.
-func (s *Store) keptFiles() []*file {
-	return slices.DeleteFunc(s.sortedFiles(), func(f *file) bool { return !f.kept.Load() })
-}
-
-// sortedFiles returns all files with batches, oldest first.
-func (s *Store) sortedFiles() []*file {
-	s.mu.RLock()
-	files := slices.AppendSeq(make([]*file, 0, len(s.files)), maps.Values(s.files))
-	s.mu.RUnlock()
-	slices.SortFunc(files, func(a, b *file) int { return cmp.Compare(a.sequence, b.sequence) })
-	return files
-}
-
 // runsIn returns the runs of a file that are in memory, by group and offset.
-func (s *Store) runsIn(f *file) (runs []groupRun) {
-	for group, st := range s.streams.all() {
+func (t *streamTable) runsIn(f *file) (runs []groupRun) {
+	for group, st := range t.all() {
 		for _, r := range st.in(f.sequence) {
 			runs = append(runs, groupRun{group, r})
 		}
@@ -97,7 +84,7 @@ var indexName = regexp.MustCompile(`^(\d{10})\.(index|index\.tmp|wal\.tmp|damage
 
 // removeStaleIndexes removes unfinished indexes, and those without a kept file, which must not pass for the
 // index of a later file with that number. It returns the kept files that have a damage marker.
-func (s *Store) removeStaleIndexes(names []string, kept []uint32) (damaged []uint32, err error) {
+func (d directory) removeStaleIndexes(names []string, kept []uint32) (damaged []uint32, err error) {
 	for _, name := range names {
 		if path.Ext(name) == ".wal" { // This spares half of the names the slow match.
 			continue
@@ -110,7 +97,7 @@ func (s *Store) removeStaleIndexes(names []string, kept []uint32) (damaged []uin
 		switch _, found := slices.BinarySearch(kept, uint32(sequence)); {
 		case tooLarge != nil:
 		case !found || strings.HasSuffix(name, ".tmp"):
-			err = errors.Join(err, s.fs.Remove(path.Join(s.dir, name)))
+			err = errors.Join(err, d.fs.Remove(path.Join(d.path, name)))
 		case match[2] == "damaged":
 			damaged = append(damaged, uint32(sequence))
 		}
@@ -143,9 +130,7 @@ func encodeIndex(f *file, runs []groupRun) []byte {
 		r.position = uint32(indexHeaderSize + len(runs)*summarySize + from)
 		r.crc = crc32.Checksum(entries[from:], castagnoli)
 		data = little.AppendUint64(little.AppendUint64(data, uint64(r.group)), uint64(r.base))
-		for _, value := range [...]uint32{uint32(r.next - r.base), uint32(r.epoch), r.bytes, r.count, r.crc} {
-			data = little.AppendUint32(data, value)
-		}
+		data = appendUint32s(data, uint32(r.next-r.base), uint32(r.epoch), r.bytes, r.count, r.crc)
 	}
 	little.PutUint32(data[8:], crc32.Checksum(data[12:], castagnoli))
 	return append(data, entries...)
@@ -170,8 +155,8 @@ func decodeEntries(data []byte) []entry {
 }
 
 // readSummaries returns the runs in the index of a file, or false if the index cannot be used.
-func (s *Store) readSummaries(f *file) ([]groupRun, bool) {
-	index, err := s.fs.Open(s.indexPath(f))
+func (d directory) readSummaries(f *file) ([]groupRun, bool) {
+	index, err := d.fs.Open(d.indexPath(f))
 	if err != nil {
 		return nil, false
 	}

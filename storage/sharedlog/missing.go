@@ -17,8 +17,10 @@ type Stretch struct {
 }
 
 // Stretches returns the parts of a claim that the shared log knows, ascending. It reads no file.
-func (s *Store) Stretches(c Claim) (found []Stretch) {
-	s.streams.read(c.Group, func(st *stream) { found = st.stretches(c) })
+func (s *Store) Stretches(c Claim) []Stretch { return s.streams.stretches(c) }
+
+func (t *streamTable) stretches(c Claim) (found []Stretch) {
+	t.read(c.Group, func(st *stream) { found = st.stretches(c) })
 	return found
 }
 
@@ -47,18 +49,18 @@ func (st *stream) stretches(c Claim) (found []Stretch) {
 
 // lostFiles returns the missing files whose indexes have claimed batches. Only those below a present file
 // count, since the WAL may still use a later number. names is the sorted content of the directory.
-func (s *Store) lostFiles(names []string, claims claimTable) (lost []uint32) {
+func (d directory) lostFiles(names []string, claims claimTable) (lost []uint32) {
 	following := ""
 	for _, name := range slices.Backward(names) {
 		sequence, invalid := strconv.ParseUint(strings.TrimSuffix(name, path.Ext(name)), 10, 32)
 		f := &file{sequence: uint32(sequence)}
-		switch log := path.Base(s.logPath(f)); {
+		switch log := path.Base(d.logPath(f)); {
 		case invalid != nil:
 		case name == log:
 			following = name
-		case name == path.Base(s.indexPath(f)) && following > log:
+		case name == path.Base(d.indexPath(f)) && following > log:
 			isClaimed := func(r groupRun) bool { return claims[r.group].liveBytes(&r.run) > 0 }
-			if runs, ok := s.readSummaries(f); ok && slices.ContainsFunc(runs, isClaimed) {
+			if runs, ok := d.readSummaries(f); ok && slices.ContainsFunc(runs, isClaimed) {
 				lost = append(lost, f.sequence)
 			}
 		}
@@ -67,10 +69,10 @@ func (s *Store) lostFiles(names []string, claims claimTable) (lost []uint32) {
 }
 
 // lacks reports whether any claimed batch is missing.
-func (s *Store) lacks(claims claimTable) bool {
+func (t *streamTable) lacks(claims claimTable) bool {
 	for _, list := range claims {
 		for _, c := range list {
-			for _, found := range s.Stretches(c) {
+			for _, found := range t.stretches(c) {
 				if found.Base == c.Base {
 					c.Base = found.Next
 				}
@@ -83,17 +85,9 @@ func (s *Store) lacks(claims claimTable) bool {
 	return false
 }
 
-// markSuspects sets file.suspect. The caller holds the lock.
-func (s *Store) markSuspects(lacking bool) {
-	s.suspects = lacking
-	for _, f := range s.files {
-		f.suspect = lacking && f.kept.Load() && !f.indexed.Load()
-	}
-}
-
 // clearSuspects clears file.suspect once the missing batches are repaired or deleted.
 func (s *Store) clearSuspects() {
-	if s.suspects && !s.lacks(s.claimsByWriter()) {
+	if s.suspects && !s.streams.lacks(s.claimsByWriter()) {
 		s.mu.RLock()
 		defer s.mu.RUnlock()
 		s.markSuspects(false)

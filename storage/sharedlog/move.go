@@ -27,19 +27,19 @@ func (s *Store) EndMove() {
 		byGroup[b.group] = append(byGroup[b.group], b)
 	}
 	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
-		s.moveBatches(group, moved.file, byGroup[group])
+		s.streams.moveBatches(group, moved.file, byGroup[group])
 	}
 }
 
-func (s *Store) moveBatches(group wal.GroupID, to *file, batches []placed) {
-	st := s.streams.lock(group)
+func (t *streamTable) moveBatches(group wal.GroupID, to *file, batches []placed) {
+	st := t.lock(group)
 	defer st.mu.Unlock()
 	addresses := make([]Address, len(batches))
 	for i := range batches {
 		addresses[i] = st.addressOf(&batches[i])
 	}
 	for i := range batches {
-		s.addTo(st, to, &batches[i])
+		t.addTo(st, to, &batches[i])
 		if last := &st.runs[len(st.runs)-1]; last.count == 1 && addresses[i] != 0 {
 			last.at = addresses[i]
 		}

@@ -42,7 +42,7 @@ func (s *Store) Offload() (moved bool, err error) {
 		if err := s.offload(files); errors.Is(err, errStartOver) {
 			return moved, nil // The next call finds other files.
 		} else if err != nil {
-			return moved, fmt.Errorf("summarize the files from %s on: %w", s.logPath(files[0]), err)
+			return moved, fmt.Errorf("summarize the files from %s on: %w", s.dir.logPath(files[0]), err)
 		}
 		moved = true
 	}
@@ -52,7 +52,7 @@ func (s *Store) Offload() (moved bool, err error) {
 // after those of the summary files to merge. Each summary file is thus twice as heavy as the next one, up to
 // the limit, so that a run is written a few times only.
 func (s *Store) nextToOffload() []*file {
-	weights, groups := s.weigh()
+	weights, groups := s.streams.weigh()
 	files, most := s.sortedFiles(), int64(max(maxWeight, 2*maxSectionRuns*groups))
 	for from, to := 0, 0; from < len(files); from = to + 1 {
 		var weight, largest int64
@@ -79,9 +79,9 @@ func (s *Store) nextToOffload() []*file {
 
 // weigh returns the weight of each file whose runs can be offloaded, and the number of groups. A run that
 // differs from its index, because it was truncated, keeps its file in memory.
-func (s *Store) weigh() (weights map[*file]int64, groups int) {
+func (t *streamTable) weigh() (weights map[*file]int64, groups int) {
 	weights = map[*file]int64{}
-	for _, st := range s.streams.all() {
+	for _, st := range t.all() {
 		groups++
 		for i := range st.runs {
 			switch r := &st.runs[i]; {
@@ -99,19 +99,19 @@ func (r *run) isAsIndexed() bool { return r.block == nil && !r.truncated }
 
 // offload writes the summary file of consecutive files, and makes the streams refer to it.
 func (s *Store) offload(files []*file) error {
-	w, err := s.newSummaryWriter(slices.Clone(files))
+	w, err := s.dir.newSummaryWriter(slices.Clone(files))
 	if err != nil {
 		return err
 	}
 	err = s.writeRuns(w)
 	if err = errors.Join(err, w.target.Close()); err == nil {
-		err = s.fs.Rename(w.name+".tmp", w.name)
+		err = s.dir.fs.Rename(w.name+".tmp", w.name)
 	}
 	if err != nil {
-		_ = s.fs.Remove(w.name + ".tmp") // a full disk needs the space
+		_ = s.dir.fs.Remove(w.name + ".tmp") // a full disk needs the space
 		return err
 	}
-	s.switchStreams(w)
+	s.streams.switchStreams(w)
 	merged := map[*summaryFile]bool{}
 	for _, f := range files {
 		if f.summary != nil {
@@ -119,7 +119,7 @@ func (s *Store) offload(files []*file) error {
 		}
 		f.summary = w.summaryFile
 	}
-	err = s.fs.SyncDir(s.dir)
+	err = s.dir.fs.SyncDir(s.dir.path)
 	for _, old := range slices.SortedFunc(maps.Keys(merged), bySequence) {
 		err = errors.Join(err, s.giveUp(old))
 	}
@@ -146,7 +146,7 @@ func (s *Store) writeRuns(w *summaryWriter) error {
 			runs = slices.Clone(st.runs[from:to])
 		})
 		for i := range sections {
-			older, _, err := s.readSection(&sections[i], buffer)
+			older, _, err := s.handles.readSection(&sections[i], buffer)
 			if errors.Is(err, errSectionDamaged) || err == nil && sections[i].truncated {
 				err = cmp.Or(s.reload(sections[i].summary), errStartOver)
 			}
@@ -175,12 +175,12 @@ func (w *summaryWriter) addAll(group wal.GroupID, runs []run) error {
 }
 
 // switchStreams replaces what the streams have of the files of a new summary file with its sections.
-func (s *Store) switchStreams(w *summaryWriter) {
+func (t *streamTable) switchStreams(w *summaryWriter) {
 	byGroup := map[wal.GroupID][]section{}
 	for i := range w.written {
 		byGroup[w.written[i].group] = append(byGroup[w.written[i].group], w.written[i].section)
 	}
-	for group, st := range s.streams.all() {
+	for group, st := range t.all() {
 		var end protocol.Offset // A truncation may have lowered it since the runs were written.
 		from, to := st.sectionBounds(w.first(), w.last())
 		if from < to {
@@ -202,8 +202,8 @@ func (s *Store) giveUp(summary *summaryFile) error {
 			f.summary = nil
 		}
 	}
-	s.closeForGood(&summary.identity)
-	if err := s.fs.Remove(summary.name); err != nil && !vfs.IsNotExist(err) {
+	s.handles.closeForGood(&summary.identity)
+	if err := s.dir.fs.Remove(summary.name); err != nil && !vfs.IsNotExist(err) {
 		return err
 	}
 	return nil

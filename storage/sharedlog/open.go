@@ -16,15 +16,15 @@ func (s *Store) Replayed(kept []uint32) error {
 	if claims[UnknownClaim.Group] != nil {
 		return errUnknownClaim
 	}
-	names, err := s.fs.List(s.dir)
+	names, err := s.dir.fs.List(s.dir.path)
 	if err != nil {
 		return err
 	}
 	slices.Sort(names)
-	lost := s.lostFiles(names, claims)
+	lost := s.dir.lostFiles(names, claims)
 	kept = slices.Concat(kept, lost)
 	slices.Sort(kept)
-	damaged, err := s.removeStaleIndexes(names, kept)
+	damaged, err := s.dir.removeStaleIndexes(names, kept)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (s *Store) Replayed(kept []uint32) error {
 		s.files[sequence].damaged.Store(true)
 	}
 	s.replayed = nil
-	s.markSuspects(s.lacks(claims))
+	s.markSuspects(s.streams.lacks(claims))
 	s.changes.Add(1)
 	return nil
 }
@@ -61,7 +61,7 @@ func (s *Store) loadAll(sequences, lost []uint32, summaries []usableSummary, cla
 			err = s.load(f, claims, &runs)
 		}
 		if err != nil {
-			return fmt.Errorf("find the batches in %s: %w", wal.FilePath(s.dir, sequence), err)
+			return fmt.Errorf("find the batches in %s: %w", wal.FilePath(s.dir.path, sequence), err)
 		}
 		if runs >= maxWeight {
 			_, _ = s.Offload() // The sorter tries again, and reports the error.
@@ -77,12 +77,12 @@ func (s *Store) load(f *file, claims claimTable, count *int) (err error) {
 	s.addFile(f)
 	if !replayed {
 		f.kept.Store(true)
-		if runs, indexed := s.readSummaries(f); indexed {
+		if runs, indexed := s.dir.readSummaries(f); indexed {
 			f.indexed.Store(true)
 			*count += len(runs)
 			return s.loadRuns(runs, claims)
 		}
-		if batches, err = s.scan(f); err != nil {
+		if batches, err = s.dir.scan(f); err != nil {
 			return err
 		}
 	}
@@ -92,7 +92,7 @@ func (s *Store) load(f *file, claims claimTable, count *int) (err error) {
 		if err := s.truncateExactly(b.group, b.base); err != nil {
 			return err
 		}
-		s.addBatch(f, b)
+		s.streams.addBatch(f, b)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (s *Store) loadRuns(runs []groupRun, claims claimTable) error {
 			return err
 		}
 		st := s.streams.lock(r.group)
-		s.addRun(st, r.run)
+		s.streams.addRun(st, r.run)
 		st.mu.Unlock()
 	}
 	return nil

@@ -43,8 +43,8 @@ func (s *Store) withFile(sequence uint32, index bool, fn func(*file, vfs.File)) 
 	if f == nil {
 		return
 	}
-	if h, err := s.acquire(f, index); err == nil {
-		defer s.release(h)
+	if h, err := s.handles.acquire(f, index); err == nil {
+		defer s.handles.release(h)
 		fn(f, h.file)
 	}
 }

@@ -102,8 +102,8 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 			return err
 		}
 		if err != nil {
-			p.store.markDamaged(b.file)
-			return &DamagedError{File: p.store.logPath(b.file), Group: group, Batch: b, Err: err}
+			p.store.dir.markDamaged(b.file)
+			return &DamagedError{File: p.store.dir.logPath(b.file), Group: group, Batch: b, Err: err}
 		}
 		skip, end := max(0, from-b.At), min(int64(b.Size), to-b.At)
 		if len(batches) == 0 { // The others probably have about its size.
@@ -138,7 +138,7 @@ func (p *Pieces) open(f *file) (*handle, error) {
 	if n == maxFiles || len(p.list) >= maxPieces || n > 0 && !p.store.handles.affords(f) {
 		return nil, ErrManyPieces
 	}
-	h, err := p.store.acquire(f, false)
+	h, err := p.store.handles.acquire(f, false)
 	if err == nil {
 		p.handles = append(p.handles, h)
 	}
@@ -288,6 +288,6 @@ func (p *Pieces) Close() {
 		p.buffers, p.list = nil, nil
 	}
 	for _, h := range p.handles {
-		p.store.release(h)
+		p.store.handles.release(h)
 	}
 }

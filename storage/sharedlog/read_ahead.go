@@ -38,7 +38,7 @@ func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) (nee
 	}
 	end := last.At + Address(last.Size)
 	if zones, isDense := d.note(batches, isCold || wasAsked, slow); isDense {
-		p.store.readAhead(last, min(max(zones, minZonesAhead), p.store.zonesAhead()))
+		p.store.readAhead(last, min(max(zones, minZonesAhead), p.store.buffers.zonesAhead()))
 	} else if isSlow {
 		if !wasAsked {
 			asked = end
@@ -61,8 +61,8 @@ func (s *Store) prefetchBatches(group wal.GroupID, from, to Address) Address {
 	return from + next.Len()
 }
 
-func (s *Store) zonesAhead() int {
-	return int(min(max(2*s.buffers.limit/zoneBytes, minZonesAhead), maxZonesAhead))
+func (b *sendBuffers) zonesAhead() int {
+	return int(min(max(2*b.limit/zoneBytes, minZonesAhead), maxZonesAhead))
 }
 
 // readAhead asks the disk for one zone: the first that is not read ahead yet among that of a batch and so
@@ -96,7 +96,7 @@ func (s *Store) readZone(key zoneKey) bool {
 // batches at about the same time, so the other node has then lost a part of its WAL, and will ask for the
 // other partitions too, one after the other.
 func (s *Store) readForRepairs(group wal.GroupID, batches []Batch) {
-	for i, zones := 0, 0; i < len(batches) && zones < s.zonesAhead(); i++ {
+	for i, zones := 0, 0; i < len(batches) && zones < s.buffers.zonesAhead(); i++ {
 		key := zoneOf(&batches[i])
 		if i > 0 && key == zoneOf(&batches[i-1]) {
 			continue

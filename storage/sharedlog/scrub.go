@@ -5,7 +5,6 @@ import (
 	"container/heap"
 	"errors"
 	"hash/crc32"
-	"maps"
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -13,27 +12,6 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
-
-// Checkpoints returns wal.Checkpoint.Machine of each group's durable checkpoint.
-func (s *Store) Checkpoints() map[wal.GroupID][]byte {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return maps.Clone(s.checkpoints)
-}
-
-// Checkpoint returns one element of Checkpoints, or nil.
-func (s *Store) Checkpoint(group wal.GroupID) []byte {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.checkpoints[group]
-}
-
-// Sequences returns the numbers of the files with batches, in no order.
-func (s *Store) Sequences() []uint32 {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return slices.Collect(maps.Keys(s.files))
-}
 
 // Sequence returns the number of the batch's file.
 func (b *Batch) Sequence() uint32 { return b.file.sequence }
@@ -80,7 +58,7 @@ func (s *Store) BeginScrub(disk *scrubio.Disk, sequence uint32, from int64) *Fil
 	if f == nil {
 		return scrub
 	}
-	_, err := wal.ReplayFile{Sequence: sequence}.Verify(disk, s.dir, 0, 0)
+	_, err := wal.ReplayFile{Sequence: sequence}.Verify(disk, s.dir.path, 0, 0)
 	if disk.IsDamage(err) { // Without the header, no scan could replace the index.
 		s.evacuate(f)
 	}
@@ -113,7 +91,7 @@ func (s *Store) BeginScrub(disk *scrubio.Disk, sequence uint32, from int64) *Fil
 // evacuate has the sorter copy the live batches out of a file, and delete it.
 func (s *Store) evacuate(f *file) {
 	if !f.gone.Load() {
-		s.markDamaged(f)
+		s.dir.markDamaged(f)
 		s.changes.Add(1)
 	}
 }
@@ -140,8 +118,8 @@ func (s *Store) cursorsIn(f *file) (runs []*runCursor, indexed bool, err error) 
 
 // checkIndex verifies the index of a file, and gives the runs their entries.
 func (s *Store) checkIndex(disk *scrubio.Disk, f *file, runs []*runCursor) error {
-	err := disk.Verify(s.indexPath(f), func(index []byte) bool {
-		_, usable := New(disk, s.dir, nil).readSummaries(f)
+	err := disk.Verify(s.dir.indexPath(f), func(index []byte) bool {
+		_, usable := directory{disk, s.dir.path}.readSummaries(f)
 		return takeEntries(index, runs) && usable
 	})
 	if f.gone.Load() {
@@ -168,15 +146,15 @@ func takeEntries(index []byte, runs []*runCursor) (complete bool) {
 // rewriteIndex derives the index of a file again. Readers know the places of their entries, so these must
 // stay the same. They differ if batches are damaged, or were replaced by those of a later file.
 func (s *Store) rewriteIndex(disk *scrubio.Disk, f *file, runs []*runCursor) error {
-	scanned, err := New(disk, s.dir, nil).scanRuns(f)
+	scanned, err := directory{disk, s.dir.path}.scanRuns(f)
 	index := encodeIndex(f, scanned)
 	if !takeEntries(index, runs) || err != nil {
 		s.evacuate(f)
 		return cmp.Or(err, errors.New("its batches have to be copied to their segments"))
 	}
-	err = vfs.WriteFileSync(s.fs, s.indexPath(f), index)
+	err = vfs.WriteFileSync(s.dir.fs, s.dir.indexPath(f), index)
 	if f.gone.Load() {
-		_ = s.fs.Remove(s.indexPath(f)) // The next start removes an index without a file.
+		_ = s.dir.fs.Remove(s.dir.indexPath(f)) // The next start removes an index without a file.
 	}
 	s.handles.closeIdle(func(h *handle) bool { return h.handleKey == handleKey{f, true} })
 	return err
@@ -197,7 +175,7 @@ func (c *FileScrub) Step(disk *scrubio.Disk, limit int64, report func(*DamagedEr
 	if !more {
 		return
 	}
-	name := c.store.logPath(c.file)
+	name := c.store.dir.logPath(c.file)
 	w := window{buffer: spanBuffers.Get().(*[spanBytes]byte)}
 	defer spanBuffers.Put(w.buffer)
 	file, openErr := disk.Open(name)
@@ -234,7 +212,7 @@ func (c *FileScrub) Step(disk *scrubio.Disk, limit int64, report func(*DamagedEr
 
 // ReadChecksum returns the CRC in the header of a batch, or false if that cannot be read.
 func (s *Store) ReadChecksum(disk *scrubio.Disk, b *Batch) (crc uint32, ok bool) {
-	file, err := disk.Open(s.logPath(b.file))
+	file, err := disk.Open(s.dir.logPath(b.file))
 	if err != nil {
 		return 0, false
 	}
@@ -254,20 +232,4 @@ func (s *Store) serves(group wal.GroupID, b *Batch) bool {
 		return !errors.Is(err, ErrGone) && !b.file.gone.Load()
 	}
 	return r.file == b.file && r.epoch == b.Epoch && !b.file.gone.Load()
-}
-
-// Claimants returns the groups whose checkpoints claim a batch that a group has written.
-func (s *Store) Claimants(writer wal.GroupID, b *Batch) (owners []wal.GroupID) {
-	covers := func(c Claim) bool { return c.Group == writer && c.Base < b.Next && b.Base < c.Next }
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if slices.ContainsFunc(s.claims[writer], covers) {
-		return []wal.GroupID{writer}
-	}
-	for owner, claims := range s.claims {
-		if slices.ContainsFunc(claims, covers) {
-			owners = append(owners, owner)
-		}
-	}
-	return owners
 }

@@ -77,23 +77,23 @@ var errSectionDamaged = errors.New("the summary file is damaged")
 
 // readSection returns the runs of a section and their records, which both lie in buffer. The error is ErrGone
 // if the summary file was given up meanwhile.
-func (s *Store) readSection(c *section, buffer *sectionBuffer) (runs []run, records []byte, err error) {
-	h, err := s.acquireNamed(handleKey{of: &c.summary.identity}, c.summary.name)
+func (c *handles) readSection(part *section, buffer *sectionBuffer) (runs []run, records []byte, err error) {
+	h, err := c.acquireNamed(handleKey{of: &part.summary.identity}, part.summary.name)
 	if errors.Is(err, ErrGone) || vfs.IsNoDescriptor(err) {
 		return nil, nil, err
 	}
-	if records = buffer.records[:c.runs*runRecordSize]; err == nil {
-		err = readFull(h.file, records, int64(c.position))
-		s.release(h)
+	if records = buffer.records[:part.runs*runRecordSize]; err == nil {
+		err = readFull(h.file, records, int64(part.position))
+		c.release(h)
 	}
-	if err != nil || crc32.Checksum(records, castagnoli) != c.crc {
+	if err != nil || crc32.Checksum(records, castagnoli) != part.crc {
 		return nil, nil, errSectionDamaged
 	}
-	runs, at, base := buffer.runs[:c.runs], c.at, c.base
+	runs, at, base := buffer.runs[:part.runs], part.at, part.base
 	for i := range runs {
 		b, r := records[i*runRecordSize:][:runRecordSize], &runs[i]
 		*r = run{
-			file: c.summary.files[little.Uint32(b)], at: at, epoch: c.epoch,
+			file: part.summary.files[little.Uint32(b)], at: at, epoch: part.epoch,
 			base: base, next: base + protocol.Offset(little.Uint32(b[4:])),
 			bytes: little.Uint32(b[8:]), count: little.Uint32(b[12:]),
 			position: little.Uint32(b[16:]), crc: little.Uint32(b[20:]),
@@ -141,9 +141,9 @@ func (st *stream) sectionBounds(first, last uint32) (from, to int) {
 }
 
 // sectionsOf returns copies of the sections of a summary file, by group and offset.
-func (s *Store) sectionsOf(summary *summaryFile) (sections []groupSection) {
-	for _, group := range slices.Sorted(slices.Values(s.streams.groups())) {
-		s.streams.read(group, func(st *stream) {
+func (t *streamTable) sectionsOf(summary *summaryFile) (sections []groupSection) {
+	for _, group := range slices.Sorted(slices.Values(t.groups())) {
+		t.read(group, func(st *stream) {
 			from, to := st.sectionBounds(summary.first(), summary.last())
 			for _, c := range st.sections[from:to] {
 				sections = append(sections, groupSection{group, c})

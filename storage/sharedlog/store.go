@@ -1,10 +1,8 @@
 package sharedlog
 
 import (
-	"bytes"
 	"errors"
 	"math"
-	"sync"
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/internal/progress"
@@ -32,22 +30,11 @@ var errUnknownClaim = errors.New("a partition has a checkpoint that this version
 // wal.Keeper belong to the owner of the WAL, and those in collect.go and erase.go, WriteIndexes and Offload
 // to one other goroutine.
 type Store struct {
-	fs       vfs.FS
-	dir      string
-	claimsOf func(machine []byte) []Claim
-
+	inventory
+	dir     directory
 	streams streamTable
 
-	// The WAL takes mu once for a file and once for a checkpoint, and a read only to read ahead. It is held for
-	// no longer than the copying of a map, and never during I/O once the WAL is open.
-	mu          sync.RWMutex
-	files       map[uint32]*file
-	claims      map[wal.GroupID][]Claim // by the group that has the checkpoint; the slices never change
-	checkpoints map[wal.GroupID][]byte  // see Checkpoints
-
 	// These belong to the owner of the WAL.
-	current  *file               // of the last batch
-	end      Address             // above all addresses so far
 	replayed map[uint32][]placed // nil once the WAL is open
 	move     *move               // nil unless the WAL moves entries
 
@@ -56,17 +43,22 @@ type Store struct {
 	summaryMu progress.Mutex
 	summaries []*summaryFile // ascending
 
-	suspects bool        // files may be marked as suspect
-	dropped  []uint32    // see RemoveUnreused
-	written  atomic.Bool // see TakeWritten
-	changes  atomic.Uint64
-	blocks   blockCache
-	handles  handles
-	buffers  sendBuffers
-	demand   demand
+	dropped []uint32 // see RemoveUnreused
+	blocks  blockCache
+	handles handles
+	buffers sendBuffers
+	demand  demand
 }
 
 var _ wal.Keeper = (*Store)(nil)
+
+// directory names, reads and writes the files beside the WAL. It keeps nothing of their content.
+type directory struct {
+	fs   vfs.FS
+	path string
+}
+
+func (d directory) logPath(f *file) string { return wal.FilePath(d.path, f.sequence) }
 
 // file is a WAL file with batches.
 type file struct {
@@ -109,11 +101,12 @@ func place(position int64, group wal.GroupID, data []byte) (placed, bool) {
 // New returns the Store for the WAL in dir, to be passed to wal.Open. claims decodes wal.Checkpoint.Machine.
 // If it is nil, every checkpoint claims all batches of its group.
 func New(fs vfs.FS, dir string, claims func(machine []byte) []Claim) *Store {
-	return &Store{
-		fs: fs, dir: dir, claimsOf: claims, files: map[uint32]*file{},
-		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{}, checkpoints: map[wal.GroupID][]byte{},
-		buffers: sendBuffers{limit: defaultBufferBytes},
-	}
+	s := &Store{dir: directory{fs, dir}, replayed: map[uint32][]placed{}, inventory: inventory{
+		claimsOf: claims, files: map[uint32]*file{}, claims: map[wal.GroupID][]Claim{},
+		checkpoints: map[wal.GroupID][]byte{},
+	}}
+	s.handles.dir, s.buffers.limit = s.dir, defaultBufferBytes
+	return s
 }
 
 // Add implements wal.Keeper.
@@ -131,68 +124,13 @@ func (s *Store) Add(sequence uint32, position int64, group wal.GroupID, data []b
 	case s.move != nil:
 		s.move.file, s.move.batches = s.fileForAdd(sequence), append(s.move.batches, b)
 	default:
-		s.addBatch(s.fileForAdd(sequence), &b)
+		s.streams.addBatch(s.fileForAdd(sequence), &b)
 	}
 	return true
-}
-
-// fileForAdd returns the file that the WAL writes, which it adds to the catalog if necessary.
-func (s *Store) fileForAdd(sequence uint32) *file {
-	if s.current != nil && s.current.sequence == sequence {
-		return s.current
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.files[sequence] == nil {
-		s.files[sequence] = &file{sequence: sequence}
-	}
-	s.current = s.files[sequence]
-	return s.current
-}
-
-func (s *Store) addFile(f *file) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.files[f.sequence] = f
-}
-
-// Checkpointed implements wal.Keeper.
-func (s *Store) Checkpointed(group wal.GroupID, machine []byte) {
-	claims := []Claim{{Group: group, Next: lastOffset}}
-	if s.claimsOf != nil {
-		claims = s.claimsOf(machine)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.claims[group] = claims
-	if known, found := s.checkpoints[group]; !found || !bytes.Equal(known, machine) {
-		s.written.Store(true)
-	}
-	s.checkpoints[group] = machine
-	s.changes.Add(1)
 }
 
 // lastOffset is above the offsets of all batches.
 const lastOffset = protocol.Offset(1<<63 - 1)
 
-// Removed implements wal.Keeper.
-func (s *Store) Removed(group wal.GroupID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.claims, group)
-	delete(s.checkpoints, group)
-	s.written.Store(true)
-	s.changes.Add(1)
-}
-
-// Keep implements wal.Keeper.
-func (s *Store) Keep(sequence uint32) {
-	s.file(sequence).kept.Store(true)
-	s.changes.Add(1)
-}
-
 // Needs implements wal.Keeper.
 func (s *Store) Needs(sequence uint32) bool { return len(s.extentsInMemory(sequence, false)) > 0 }
-
-// Changes counts the events after which Collect may have another result.
-func (s *Store) Changes() uint64 { return s.changes.Load() }

@@ -98,40 +98,40 @@ func (r *run) takes(f *file, b *placed) bool {
 }
 
 // addBatch adds a batch to the stream of its group.
-func (s *Store) addBatch(f *file, b *placed) {
-	st := s.streams.lock(b.group)
+func (t *streamTable) addBatch(f *file, b *placed) {
+	st := t.lock(b.group)
 	defer st.mu.Unlock()
-	s.addTo(st, f, b)
+	t.addTo(st, f, b)
 }
 
 // addTo adds a batch to a locked stream.
-func (s *Store) addTo(st *stream, f *file, b *placed) {
+func (t *streamTable) addTo(st *stream, f *file, b *placed) {
 	st.truncate(b.base)
 	if n := len(st.runs); n == 0 || !st.runs[n-1].takes(f, b) {
-		s.addRun(st, run{file: f, block: new(block), base: b.base, epoch: b.epoch})
+		t.addRun(st, run{file: f, block: new(block), base: b.base, epoch: b.epoch})
 	}
 	st.runs[len(st.runs)-1].push(b)
-	s.end += Address(b.size)
+	t.end += Address(b.size)
 	f.extent.Store(b.position + b.size)
 }
 
 // addRun gives a run its address and appends it to a stream that ends at or before its base.
-func (s *Store) addRun(st *stream, r run) {
-	r.at = s.nextAddress(st, r.base, r.bytes)
+func (t *streamTable) addRun(st *stream, r run) {
+	r.at = t.nextAddress(st, r.base, r.bytes)
 	st.runs = append(st.runs, r)
 }
 
 // nextAddress returns the address for so many bytes from an offset on, which the stream does not pass.
-func (s *Store) nextAddress(st *stream, base protocol.Offset, bytes uint32) (at Address) {
+func (t *streamTable) nextAddress(st *stream, base protocol.Offset, bytes uint32) (at Address) {
 	if n := len(st.runs); n > 0 && st.runs[n-1].next == base && !st.runs[n-1].truncated {
 		at = st.runs[n-1].at + Address(st.runs[n-1].bytes)
 	} else if n := len(st.sections); n > 0 && st.sections[n-1].next == base && !st.sections[n-1].truncated {
 		at = st.sections[n-1].at + Address(st.sections[n-1].bytes)
 	} else {
-		s.end += addressGap
-		at = s.end
+		t.end += addressGap
+		at = t.end
 	}
-	s.end += Address(bytes)
+	t.end += Address(bytes)
 	return at
 }
 

@@ -9,7 +9,10 @@ import (
 
 // streamTable has the stream of each group with batches. The WAL uses it for every batch, so it has no lock
 // that readers of other groups could hold.
-type streamTable struct{ byGroup sync.Map }
+type streamTable struct {
+	byGroup sync.Map
+	end     Address // above all addresses so far; only the owner of the WAL adds batches
+}
 
 // get returns nil for a group without batches.
 func (t *streamTable) get(group wal.GroupID) *stream {

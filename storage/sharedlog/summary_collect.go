@@ -60,10 +60,10 @@ func (s *Store) recount(summary *summaryFile, claims claimTable) error {
 	buffer := sectionBuffers.Get().(*sectionBuffer)
 	defer sectionBuffers.Put(buffer)
 	counts := summaryFile{usages: make([]Usage, len(summary.files))}
-	for _, c := range s.sectionsOf(summary) {
+	for _, c := range s.streams.sectionsOf(summary) {
 		var parts []section
 		if own := claims[c.group]; own.offsets(c.base, c.next) > 0 {
-			runs, records, err := s.readSection(&c.section, buffer)
+			runs, records, err := s.handles.readSection(&c.section, buffer)
 			if errors.Is(err, errSectionDamaged) || err == nil && c.truncated {
 				return s.reload(summary)
 			} else if err != nil {
@@ -75,7 +75,7 @@ func (s *Store) recount(summary *summaryFile, claims claimTable) error {
 			})
 		}
 		if len(parts) != 1 || parts[0].runs != c.runs {
-			s.replaceSection(&c, parts)
+			s.streams.replaceSection(&c, parts)
 		}
 	}
 	summary.usages, summary.runs = counts.usages, counts.runs
@@ -85,11 +85,11 @@ func (s *Store) recount(summary *summaryFile, claims claimTable) error {
 	return nil
 }
 
-func (s *Store) replaceSection(c *groupSection, parts []section) {
-	s.streams.read(c.group, func(st *stream) {
+func (t *streamTable) replaceSection(c *groupSection, parts []section) {
+	t.read(c.group, func(st *stream) {
 		if i, exists := st.current(&c.section); exists {
 			st.sections = slices.Replace(st.sections, i, i+1, clipSections(parts, st.sections[i].next)...)
-			s.streams.maybeRemove(c.group, st)
+			t.maybeRemove(c.group, st)
 		}
 	})
 }
@@ -103,11 +103,11 @@ func (s *Store) offloadedRuns(f *file) (found []groupRun, fragmented map[wal.Gro
 	buffer := sectionBuffers.Get().(*sectionBuffer)
 	defer sectionBuffers.Put(buffer)
 	fragmented = map[wal.GroupID]bool{}
-	for _, c := range s.sectionsOf(f.summary) {
+	for _, c := range s.streams.sectionsOf(f.summary) {
 		if !c.covers(f) {
 			continue
 		}
-		runs, _, err := s.readSection(&c.section, buffer)
+		runs, _, err := s.handles.readSection(&c.section, buffer)
 		if errors.Is(err, errSectionDamaged) {
 			return nil, nil, s.reload(f.summary)
 		} else if err != nil {

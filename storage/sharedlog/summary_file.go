@@ -77,10 +77,10 @@ type summaryWriter struct {
 	position uint32
 }
 
-func (s *Store) newSummaryWriter(files []*file) (*summaryWriter, error) {
+func (d directory) newSummaryWriter(files []*file) (*summaryWriter, error) {
 	made := &summaryFile{files: files, usages: make([]Usage, len(files))}
-	made.name = path.Join(s.dir, fmt.Sprintf("%010d-%010d%s", made.first(), made.last(), summarySuffix))
-	target, err := s.fs.Create(made.name + ".tmp")
+	made.name = path.Join(d.path, fmt.Sprintf("%010d-%010d%s", made.first(), made.last(), summarySuffix))
+	target, err := d.fs.Create(made.name + ".tmp")
 	if err != nil {
 		return nil, err
 	}
@@ -113,11 +113,8 @@ func (w *summaryWriter) endSection() {
 	records := w.out.AvailableBuffer()
 	for i := range w.pending {
 		r := &w.pending[i]
-		for _, value := range [...]uint32{
-			w.numbers[r.file], uint32(r.next - r.base), r.bytes, r.count, r.position, r.crc,
-		} {
-			records = little.AppendUint32(records, value)
-		}
+		records = appendUint32s(records, w.numbers[r.file], uint32(r.next-r.base), r.bytes, r.count)
+		records = appendUint32s(records, r.position, r.crc)
 	}
 	made := newSection(w.summaryFile, w.pending, records, w.position)
 	w.count(w.pending, records, claimList{{Next: lastOffset}})
@@ -165,8 +162,8 @@ func appendUint32s(data []byte, values ...uint32) []byte {
 
 // readTables returns a summary file with its sections, which have no addresses yet. It returns nil if the
 // file cannot be used.
-func (s *Store) readTables(name string) (*summaryFile, []groupSection) {
-	opened, err := s.fs.Open(name)
+func (d directory) readTables(name string) (*summaryFile, []groupSection) {
+	opened, err := d.fs.Open(name)
 	if err != nil {
 		return nil, nil
 	}

@@ -46,10 +46,10 @@ func (s *Store) openSummaries(
 	slices.Reverse(usable)
 	var err error
 	for _, name := range unusable {
-		err = errors.Join(err, s.fs.Remove(path.Join(s.dir, name)))
+		err = errors.Join(err, s.dir.fs.Remove(path.Join(s.dir.path, name)))
 	}
 	if len(unusable) > 0 && err == nil { // They must not come back beside indexes that are written anew.
-		err = s.fs.SyncDir(s.dir)
+		err = s.dir.fs.SyncDir(s.dir.path)
 	}
 	return usable, err
 }
@@ -59,7 +59,7 @@ func (s *Store) openSummaries(
 func (s *Store) openSummary(
 	name string, names []string, sequences []uint32, claims claimTable,
 ) (found usableSummary, ok bool) {
-	summary, sections := s.readTables(path.Join(s.dir, name))
+	summary, sections := s.dir.readTables(path.Join(s.dir.path, name))
 	if summary == nil {
 		return found, false
 	}
@@ -76,7 +76,7 @@ func (s *Store) openSummary(
 		if claimed == int64(c.next-c.base) && (i == len(missing) || missing[i] > c.last) {
 			found.claimed = append(found.claimed, c)
 		} else if claimed > 0 && ok {
-			runs, records, err := s.readSection(&c.section, buffer)
+			runs, records, err := s.handles.readSection(&c.section, buffer)
 			ok = err == nil
 			c.eachClaimed(runs, records, claims[c.group], func(part section, runs []run, _ []byte) {
 				ok = ok && !slices.ContainsFunc(runs, func(r run) bool { return r.file.gone.Load() })
@@ -85,7 +85,7 @@ func (s *Store) openSummary(
 		}
 	}
 	if ok = ok && len(found.claimed) > 0; !ok {
-		s.closeForGood(&summary.identity)
+		s.handles.closeForGood(&summary.identity)
 	}
 	return found, ok
 }
@@ -107,7 +107,7 @@ func (s *Store) missingFiles(
 			continue
 		}
 		_, isReplayed := s.replayed[f.sequence]
-		if sequences[next] != f.sequence || isReplayed || !has(s.logPath(f)) || !has(s.indexPath(f)) {
+		if sequences[next] != f.sequence || isReplayed || !has(s.dir.logPath(f)) || !has(s.dir.indexPath(f)) {
 			return nil, false
 		}
 		next++
@@ -133,7 +133,7 @@ func (s *Store) loadSummary(summary usableSummary) error {
 			return err
 		}
 		st := s.streams.lock(c.group)
-		c.at = s.nextAddress(st, c.base, c.bytes)
+		c.at = s.streams.nextAddress(st, c.base, c.bytes)
 		st.sections = append(st.sections, c.section)
 		st.mu.Unlock()
 	}

@@ -16,18 +16,18 @@ func (s *Store) reload(summary *summaryFile) error {
 	}
 	buffer := sectionBuffers.Get().(*sectionBuffer)
 	defer sectionBuffers.Put(buffer)
-	sections := s.sectionsOf(summary)
+	sections := s.streams.sectionsOf(summary)
 	reloaded := make([][]run, len(sections))
 	var indexed map[wal.GroupID][]run
 	for i := range sections {
 		c := &sections[i]
-		runs, _, err := s.readSection(&c.section, buffer)
+		runs, _, err := s.handles.readSection(&c.section, buffer)
 		if errors.Is(err, errSectionDamaged) {
 			if indexed == nil {
-				indexed = s.runsOfIndexes(summary)
+				indexed = s.dir.runsOfIndexes(summary)
 			}
 			if runs, err = c.pick(indexed[c.group]); err != nil {
-				_ = s.fs.Remove(summary.name) // The next start then finds out which batches are missing.
+				_ = s.dir.fs.Remove(summary.name) // The next start then finds out which batches are missing.
 			}
 		}
 		if err != nil {
@@ -50,15 +50,15 @@ func (s *Store) reload(summary *summaryFile) error {
 
 // runsOfIndexes returns the runs that the indexes of a summary file's files list, in the order of the files.
 // A file without a usable index is scanned.
-func (s *Store) runsOfIndexes(summary *summaryFile) map[wal.GroupID][]run {
+func (d directory) runsOfIndexes(summary *summaryFile) map[wal.GroupID][]run {
 	all := map[wal.GroupID][]run{}
 	for _, f := range summary.files {
 		if f.gone.Load() {
 			continue
 		}
-		runs, usable := s.readSummaries(f)
+		runs, usable := d.readSummaries(f)
 		if !usable {
-			runs, _ = s.scanRuns(f) // A section that lacks runs is reported.
+			runs, _ = d.scanRuns(f) // A section that lacks runs is reported.
 		}
 		for _, r := range runs {
 			all[r.group] = append(all[r.group], r.run)

@@ -42,8 +42,8 @@ func (p *Pieces) verify(group wal.GroupID, batches []Batch) error {
 		}
 		if err := w.verify(b); err != nil {
 			p.list = p.list[:len(p.list)-len(rest)]
-			p.store.markDamaged(b.file)
-			return &DamagedError{File: p.store.logPath(b.file), Group: group, Batch: *b, Err: err}
+			p.store.dir.markDamaged(b.file)
+			return &DamagedError{File: p.store.dir.logPath(b.file), Group: group, Batch: *b, Err: err}
 		}
 	}
 	return nil
