@@ -10,11 +10,13 @@ import (
 	"github.com/chronik-go/chronik/actors/broker/internal/changes"
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/actors/ops/policyactor"
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
 	"github.com/chronik-go/chronik/actors/partition/disks"
@@ -26,6 +28,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 const (
@@ -203,9 +206,9 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 	case link.Refused:
 		a.onPeerRefused(c, m)
 	case link.Down:
-		a.node.onLinkDown(m)
+		a.node.eventLog.onLinkDown(m, a.node.current.Image().Retired(m.Node), a.node.peers.Leaving(m.Node))
 	case link.Up:
-		a.node.onLinkUp(m)
+		a.node.eventLog.onLinkUp(m)
 	case raftactor.Offline:
 		a.onMetadataOffline(c, m)
 	case raftactor.Online:
@@ -243,8 +246,26 @@ func (a *Actor) prepare(c *kit.Context) {
 	r.root, r.events = c.Self(), a.inbox.Address(c.Self())
 	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler),
 		r.child(namePartitions))
-	r.collectEvents(c)
+	wake := func() { r.child(nameEvents).Tell(eventlog.Wake{}) }
+	r.report.Events = &events.Recorder{Node: r.self, Now: r.system.Now, Wake: wake}
+	r.eventLog = nodeEvents{recorder: r.report.Events, process: &eventlog.Process{Began: r.report.Begun}}
+	c.OnPublished(r.eventLog.onPublished)
 	a.children = a.describeChildren()
+}
+
+// onStorageOpened opens the further shards, if the node has any.
+func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
+	if a.phase != opening {
+		return // The node was stopped meanwhile.
+	}
+	switch err := a.node.storage.setHome(m, &a.node.options); {
+	case err != nil:
+		a.onFatal(c, err)
+	case a.node.storage.layout.Single():
+		a.onShardsOpened(c, disks.Opened{Shards: shard.Single(m.Shard)})
+	default:
+		a.start(c, afterDataDirectory)
+	}
 }
 
 // onShardsOpened spawns the children that depend on storage.
@@ -252,8 +273,8 @@ func (a *Actor) onShardsOpened(c *kit.Context, m disks.Opened) {
 	if a.phase != opening {
 		return // The node was stopped meanwhile.
 	}
-	a.node.shards = m.Shards
-	dir, process := m.Shards.Home().Dir, a.node.process
+	a.node.storage.shards = m.Shards
+	dir, process := m.Shards.Home().Dir, a.node.eventLog.process
 	process.IsEmpty, process.IsDamaged = dir.Fresh(), dir.Fresh() && dir.Replaced() != ""
 	process.IsRetry = a.attempts != nil && a.attempts.obstacle != nil && a.attempts.hasOpened
 	if a.attempts != nil {
@@ -301,8 +322,8 @@ func (a *Actor) onPeersBound(c *kit.Context, m server.Bound) {
 
 // onImageChanged stores the cluster id in the data directory when it first becomes known.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	if id := m.Image.ClusterID(); id != "" && a.node.storage.Dir.ClusterID() == "" {
-		if err := a.node.storage.Dir.JoinCluster(id); err != nil {
+	if id := m.Image.ClusterID(); id != "" && a.node.storage.home.Dir.ClusterID() == "" {
+		if err := a.node.storage.home.Dir.JoinCluster(id); err != nil {
 			a.onFatal(c, err)
 			return
 		}
@@ -317,7 +338,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 // maybeElect continues the startup once the image has caught up, has this broker registered with its
 // endpoints, and has its settings.
 func (a *Actor) maybeElect(c *kit.Context, i *image.Image) {
-	known := registered(i, a.node.options.Config.NodeID, a.node.endpoints())
+	known := a.node.listeners.areRegistered(i)
 	if a.phase != joining || !a.caughtUp || !known || !a.settled || a.electing || !a.ensureTopics(c, i) {
 		return
 	}
@@ -384,14 +405,14 @@ func (a *Actor) serve(c *kit.Context) {
 	}
 	a.phase = serving
 	a.start(c, whenServing)
-	a.node.accepting.Store(true)
+	a.node.listeners.accepting.Store(true)
 	for _, child := range a.children {
 		if child.kafka && child.started {
 			c.Self().Child(child.name).Tell(listener.Open{})
 		}
 	}
-	a.node.warnOfOpenListeners(c)
-	a.node.warnOfFirstUser(c)
+	a.node.listeners.warnIfOpen(c, a.node.policy.State())
+	a.node.security.warnOfFirstUser(c)
 	if a.node.report.LockedOut() {
 		c.Log().Warn().Msg(report.LockedOutWarning)
 	}
@@ -475,7 +496,7 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 	}
 	a.phase, a.err = failed, err
 	if !retries || a.attempts.failures == 1 {
-		a.node.recordEnd(err)
+		a.node.eventLog.recordEnd(err)
 	}
 	a.node.publish(err)
 	if a.alive(c, nameRaft) {
@@ -535,5 +556,5 @@ func (a *Actor) onMetadataOnline() {
 func (a *Actor) onDataLost(c *kit.Context, m raftactor.DataLost) {
 	reason := fmt.Sprintf("is incomplete: %v; restore what is missing, or %s; a node of a cluster also copies "+
 		"everything from the others if you empty the whole directory", m.Err, storage.SalvageAdvice)
-	a.onFatal(c, &datadir.RefusedError{Dir: a.node.storage.Dir.Path(""), Reason: reason})
+	a.onFatal(c, &datadir.RefusedError{Dir: a.node.storage.home.Dir.Path(""), Reason: reason})
 }

@@ -1,22 +1,17 @@
 package broker
 
 import (
-	"fmt"
 	"net"
 	"net/http"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/broker/internal/changes"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
-	"github.com/chronik-go/chronik/actors/login/certs"
-	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/users"
-	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/actors/ops/exporter"
 )
 
@@ -37,7 +32,7 @@ func (r *resources) adminSpec() kit.Spec {
 		CanStop:  r.report.CanStop,
 		Status:   r.report.Status,
 		Cluster:  r.report.Cluster,
-		Strays:   r.strays,
+		Strays:   r.storage.strays,
 		Clients:  r.report.Clients,
 		Config:   r.report.Config,
 		Kill:     r.report.Kill,
@@ -46,7 +41,7 @@ func (r *resources) adminSpec() kit.Spec {
 		Plan:     r.changer.Plan,
 		Events:   r.eventReader().Read,
 		Node:     r.changer.Progress,
-		Job:      changes.JobStarter(r.system, r.child(nameBackup), r.remote != nil),
+		Job:      changes.JobStarter(r.system, r.child(nameBackup), r.remote.hasBucket()),
 		Audit:    changes.Auditor(r.shared.Env.Audit, r.system.Now),
 		Tree:     func() ([]kit.Node, time.Time) { return r.system.Tree(), r.system.Now() },
 		Access:   r.security.adminAccess,
@@ -62,7 +57,7 @@ func (r *resources) adminSpec() kit.Spec {
 	if r.options.Config.Admin.Faults {
 		options.RequestFaults = r.options.RequestFaults
 	}
-	options.Scrub, options.StartScrub = r.report.Scrub, r.shards.Scrub
+	options.Scrub, options.StartScrub = r.report.Scrub, r.storage.shards.Scrub
 	if r.peers != nil {
 		options.Link = r.peers.Link
 	}
@@ -74,67 +69,9 @@ func (r *resources) adminSpec() kit.Spec {
 // exported returns the sources of the topic and group metrics.
 func (r *resources) exported() exporter.Options {
 	return exporter.Options{
-		NodeID: r.options.Config.NodeID, Version: admin.ReadBuild().Version, Image: r.current.Image,
-		Replicas: r.table, Leaders: r.leaders, Alive: r.report.Serves, Groups: r.groups,
+		NodeID: r.self, Version: admin.ReadBuild().Version, Image: r.current.Image,
+		Replicas: r.table, Leaders: r.leaders, Alive: r.report.Serves, Groups: r.coordinators.metrics,
 		Exporter: r.child(nameExporter), Now: r.system.Now, Links: r.routes(),
-	}
-}
-
-// prepareAdminAccess decides which credentials the HTTP listener accepts.
-func (r *resources) prepareAdminAccess() error {
-	settings, access := &r.options.Config, &r.security.adminAccess
-	if settings.Bind.Metrics == config.Off {
-		return nil
-	}
-	names, err := certs.ParsePrincipalRules(settings.Admin.TLS.Names)
-	if err != nil {
-		return fmt.Errorf("admin.tls.names: %w", err)
-	}
-	logins := r.httpLogins()
-	*access = admin.Access{Env: r.shared.Env, Starting: r.report.IsStarting, Update: func(access *admin.Access) {
-		state := r.policy.State()
-		current := &state.Config.Admin
-		access.Closed, access.Unknown = state.Closed(policy.AdminPort), state.Unknown && r.peers != nil
-		// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
-		// a scraper's. The operator has to ask for that.
-		access.DeniesByDefault, access.PublicMetrics = deniesByDefault(&state.Config), current.PublicMetrics
-		if current.TLS.Names != "" || access.DeniesByDefault {
-			access.Certificate = names.Principal
-		}
-		if access.Logins = logins(state); access.Logins != nil {
-			access.RequireLogin, access.RequireTLS = current.RequireLogin, current.RequireTLS
-		}
-	}}
-	if r.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
-		return nil
-	}
-	first, err := firstUser(&settings.Access)
-	access.FirstUser = login.New(login.Options{
-		Mechanisms: []string{login.Plain}, Queue: r.security.authQueue,
-		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
-			return first.Credentials[m], user == first.Name
-		},
-	})
-	return err
-}
-
-func deniesByDefault(settings *config.Config) bool {
-	return settings.Access.ACLs && !settings.Access.OpenUnruled
-}
-
-// httpLogins returns a function that chooses the authenticator for the passwords and tokens of an HTTP
-// listener. Its result is nil while logins are off.
-func (r *resources) httpLogins() func(*policy.State) *login.Authenticator {
-	passwords := r.newAuthenticator(login.AnyListener, []string{login.Plain})
-	withTokens := r.newAuthenticator(login.AnyListener, []string{login.Plain, login.OAuthBearer})
-	return func(state *policy.State) *login.Authenticator {
-		switch {
-		case !state.HasLogins():
-			return nil
-		case state.Config.NeedsTokenIssuers() || deniesByDefault(&state.Config):
-			return withTokens
-		}
-		return passwords // An [oauth] table that nothing uses must not make every token an administrator's.
 	}
 }
 
@@ -142,24 +79,13 @@ func (r *resources) httpLogins() func(*policy.State) *login.Authenticator {
 // consoles of other nodes forward requests to it.
 func (r *resources) consoleSpec() kit.Spec {
 	options := console.Options{
-		NodeID: r.options.Config.NodeID, Tunnel: r.child(nameTunnel), Shared: r.shared, Log: r.options.Log,
+		NodeID: r.self, Tunnel: r.child(nameTunnel), Shared: r.shared, Log: r.options.Log,
 		Registry: r.security.consoleRegistry,
 	}
 	if r.keepsHistory() {
 		options.History = r.child(nameHistory)
 	}
 	return console.Spec(options)
-}
-
-// openConsoleRegistry selects the schema registry for the pages and searches of the console.
-func (r *resources) openConsoleRegistry() (err error) {
-	switch settings := &r.options.Config; {
-	case settings.Admin.Registry.URL != "":
-		r.security.consoleRegistry, err = console.OpenExternalRegistry(settings.Admin.Registry)
-	case settings.Registry.IsOn():
-		r.security.consoleRegistry.BuiltIn = r.registryTransport
-	}
-	return err
 }
 
 // keepsHistory reports whether a console may ask for this node's history. In a cluster, that can be the
@@ -170,8 +96,8 @@ func (r *resources) keepsHistory() bool {
 
 func (r *resources) historySpec() kit.Spec {
 	return history.Spec(history.Options{
-		Env: r.shared.Env, Disks: r.shards, Load: r.shared.Metrics.Load,
-		Lags: exporter.NewPage(r.exported()).Lags, Coordinators: r.loaded[image.OffsetsTopic],
+		Env: r.shared.Env, Disks: r.storage.shards, Load: r.shared.Metrics.Load,
+		Lags: exporter.NewPage(r.exported()).Lags, Coordinators: &r.coordinators.groups,
 	})
 }
 
@@ -188,8 +114,8 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 	host := &console.Host{
 		NodeID: settings.NodeID, Open: !settings.HasLogins(), TLS: r.security.http != nil,
 		Actor: r.child(nameConsole), Here: routes, Env: r.shared.Env, Log: r.options.Log,
-		Logins: r.newAuthenticator(login.AnyListener, []string{login.Plain}), Tests: r.options.Faults != nil,
-		OAuth: r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(),
+		Logins: r.security.newAuthenticator(login.AnyListener, []string{login.Plain}),
+		OAuth:  r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(), Tests: r.options.Faults != nil,
 		HasLogins:     func() bool { return r.policy.State().HasLogins() },
 		ListenerUsers: r.security.listenerUsers.Names(),
 	}
@@ -197,4 +123,8 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 	console.SetEventReader(host, r.eventReader())
 	r.pages = r.options.Pages(host)
 	return r.pages
+}
+
+func (r *resources) eventReader() eventlog.Reader {
+	return eventlog.Reader{Node: r.self, Local: r.child(nameEvents), Peers: r.peers}
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"path/filepath"
 
+	"github.com/rs/zerolog"
+
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -111,14 +113,6 @@ func (m Machine) shardsPerDisk(c *config.Config, fs vfs.FS) int {
 	return wanted
 }
 
-// shardsPerDisk asks the machine once, so that all shards have the same budgets.
-func (r *resources) shardsPerDisk() int {
-	if r.perDisk == 0 {
-		r.perDisk = r.options.Machine.shardsPerDisk(&r.options.Config, r.options.FS)
-	}
-	return r.perDisk
-}
-
 // sizeBudgets applies the Machine to the configuration.
 func (o *Options) sizeBudgets() {
 	if o.throttledCatchups == 0 {
@@ -128,20 +122,29 @@ func (o *Options) sizeBudgets() {
 	o.Machine.size(&o.Config)
 }
 
-// logBudgets says what the node has made of its machine and its settings.
-func (r *resources) logBudgets(c *kit.Context) {
-	settings, machine := &r.options.Config, r.options.Machine
-	c.Log().Info().Int("cores", machine.Cores).Stringer("memory", machine.Memory).
-		Int64("scale", machine.scale()).Int("shards", len(r.shards.All())).
+// budgets are what the parts of a node may take of the files and the memory of the process. Settings that
+// ask for more are lowered, so a budget never contradicts a setting that the node reports.
+type budgets struct {
+	sockets  int // file descriptors available for client connections
+	segments int // those for open segment files
+	memory   memory
+	account  *capacity.Account
+}
+
+// log says what the node has made of its machine and its settings.
+func (b *budgets) log(log *zerolog.Logger, options *Options, shards int) {
+	settings, machine := &options.Config, options.Machine
+	log.Info().Int("cores", machine.Cores).Stringer("memory", machine.Memory).
+		Int64("scale", machine.scale()).Int("shards", shards).
 		Int32("limits.workers", settings.Limits.Workers).
 		Stringer("limits.request_memory", settings.Limits.RequestMemory).
 		Stringer("limits.state_memory", settings.Limits.StateMemory).
-		Stringer("limits.raft_tail_memory", config.Size(r.memory.tails)).
+		Stringer("limits.raft_tail_memory", config.Size(b.memory.tails)).
 		Int32("limits.catchups", settings.Limits.Catchups).
 		Stringer("limits.catchup_rate", settings.Limits.CatchupRate).
 		Stringer("storage.wal_file_bytes", settings.Storage.WALFileBytes).
 		Stringer("storage.checkpoint_bytes", settings.Storage.CheckpointBytes).
 		Int32("log.compaction_threads", settings.Log.CompactionThreads).
-		Stringer("log.compaction_memory", min(settings.Log.CompactionMemory, config.Size(r.memory.cache))).
+		Stringer("log.compaction_memory", min(settings.Log.CompactionMemory, config.Size(b.memory.cache))).
 		Msg("budgets of this node")
 }

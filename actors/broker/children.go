@@ -95,7 +95,6 @@ const (
 // clientActors because a Remote has one too.
 func (a *Actor) describeChildren() children {
 	r, settings := a.node, &a.node.options.Config
-	hasBucket := func() bool { return r.remote != nil }
 	hasRegistry := func() bool { return r.schemas != nil }
 	table := children{
 		{name: nameStorage, stop: 29, spec: r.storageSpec, start: atOnce, restart: never},
@@ -110,8 +109,8 @@ func (a *Actor) describeChildren() children {
 		{name: namePartitions, stop: 23, spec: r.partitionsSpec, restart: withRaft, service: link.ServiceLeaders},
 		{name: nameBrokers, stop: 17, spec: r.brokersSpec, service: link.ServiceKafka},
 		{name: namePolicy, stop: 16, spec: r.policySpec},
-		{name: nameGroups, stop: 12, spec: r.groupsSpec},
-		{name: nameTransactions, stop: 13, spec: r.transactionsSpec},
+		{name: nameGroups, stop: 12, spec: r.coordinators.groupsSpec},
+		{name: nameTransactions, stop: 13, spec: r.coordinators.transactionsSpec},
 		{name: nameExporter, stop: 9, spec: r.exporterSpec, service: link.ServiceExporter},
 		{name: nameTelemetry, stop: 10, spec: func() kit.Spec { return telemetry.Spec(r.telemetry) }},
 		{name: nameShares, stop: 11, spec: r.sharesSpec,
@@ -119,12 +118,12 @@ func (a *Actor) describeChildren() children {
 		{name: nameRefetch, stop: 18, spec: func() kit.Spec { return r.refetch }, service: link.ServiceRefetch},
 		{name: nameReconciler, stop: 19, spec: r.reconcilerSpec, service: link.ServiceReconciler,
 			only: r.report.Reconciles},
-		{name: nameRemoteFetch, stop: 15, spec: r.remoteFetchSpec, only: hasBucket},
-		{name: nameTier, stop: 14, spec: r.tierSpec, only: hasBucket},
-		{name: nameBackup, stop: 8, spec: r.backupSpec, only: hasBucket,
+		{name: nameRemoteFetch, stop: 15, spec: r.remote.fetchSpec, only: r.remote.hasBucket},
+		{name: nameTier, stop: 14, spec: r.remote.tierSpec, only: r.remote.hasBucket},
+		{name: nameBackup, stop: 8, spec: r.remote.backupSpec, only: r.remote.hasBucket,
 			service: link.ServiceBackup, via: r.backupService()},
 	}
-	for _, l := range r.listeners {
+	for _, l := range r.listeners.all {
 		table = append(table, &child{name: listenerPrefix + l.settings.Name, stop: 1,
 			spec: func() kit.Spec { return r.listenerSpec(l) }, kafka: true, drainAs: l.settings.Name})
 	}

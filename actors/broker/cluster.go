@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 	"github.com/chronik-go/chronik/raftactor/link/server"
+	"github.com/chronik-go/chronik/storage/datadir"
 )
 
 // joinNetwork prepares the links. It does not connect yet.
@@ -25,15 +26,15 @@ func (r *resources) joinNetwork() error {
 		return nil
 	}
 	if settings.PeerTLS.Cert != "" {
-		reloader, err := r.watchCertificate(tlsfiles.Peers(&settings))
+		reloader, err := r.security.watchCertificate(tlsfiles.Peers(&settings))
 		if err != nil {
 			return fmt.Errorf("[peer_tls]: %w", err)
 		}
 		r.security.peer = reloader.Server()
 	}
 	self := link.NewSelf(link.Hello{
-		Node: settings.NodeID, Directory: r.storage.Dir.ID(), Cluster: r.storage.Dir.ClusterID(),
-		State: r.state(), Raft: settings.Advertise.Raft, Build: admin.ReadBuild().Version,
+		Node: settings.NodeID, Directory: r.storage.home.Dir.ID(), Cluster: r.storage.home.Dir.ClusterID(),
+		State: linkState(r.storage.home.Dir), Raft: settings.Advertise.Raft, Build: admin.ReadBuild().Version,
 		Feature: link.Feature, Instance: kit.Random.Uint64(),
 	})
 	known, err := secret.Parse(settings.PeerSecret)
@@ -44,16 +45,16 @@ func (r *resources) joinNetwork() error {
 	r.peers = link.NewPeers(self, link.Options{
 		Secret: known, Connections: int(settings.Limits.PeerConnections),
 		Queue: int64(settings.Limits.PeerQueue), Silence: settings.Limits.PeerSilence,
-		TLS: r.security.peer, Past: r.storage.Dir, Metrics: r.options.registry, Dial: r.options.dial(),
+		TLS: r.security.peer, Past: r.storage.home.Dir, Metrics: r.options.registry, Dial: r.options.dial(),
 		Transport: r.options.Transport, Health: r.health.Beat,
 	})
 	return nil
 }
 
-// state returns the cluster state of the data directory at the start of the node. The metadata actor
+// linkState returns the cluster state of the data directory at the start of the node. The metadata actor
 // publishes later ones.
-func (r *resources) state() link.State {
-	switch dir := r.storage.Dir; {
+func linkState(dir *datadir.Dir) link.State {
+	switch {
 	case dir.ClusterID() != "":
 		return link.Member
 	case dir.Fresh():
@@ -79,7 +80,7 @@ func (r *resources) network(services map[link.Service]kit.Address) *raftactor.Ne
 			others = append(others, raftactor.Peer{Node: peer.ID, Address: peer.Raft})
 		}
 	}
-	admission := changes.NewAdmission(r.changer, &settings, r.storage.Dir, r.shared.Env.Audit)
+	admission := changes.NewAdmission(r.changer, &settings, r.storage.home.Dir, r.shared.Env.Audit)
 	throttle := r.newReplicationThrottle()
 	return &raftactor.Network{
 		Peers: r.peers, Nodes: others, Fetches: int(settings.Limits.Catchups),
@@ -100,7 +101,7 @@ func (r *resources) network(services map[link.Service]kit.Address) *raftactor.Ne
 // loadAddresses reads the addresses that the data directory has stored. A node that has joined a cluster and
 // is restarted without the setting join gets its Raft listener back.
 func (r *resources) loadAddresses() error {
-	settings, dir := &r.options.Config, r.storage.Dir
+	settings, dir := &r.options.Config, r.storage.home.Dir
 	stored, err := dir.Addresses()
 	if err != nil {
 		r.options.Log.Warn().Err(err).Msg("ignoring the stored addresses of the nodes; the metadata has them too")

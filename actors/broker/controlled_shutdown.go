@@ -95,13 +95,13 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 		return
 	}
 	a.stopping = &m
-	a.node.layout.SetLimit(disks.StopLimit)
+	a.node.storage.layout.SetLimit(disks.StopLimit)
 	a.answer(Ready{Err: errStopping})
 	was := a.phase
 	a.node.publish(errStopping)
 	if a.phase != failed {
 		a.phase = stopping
-		a.node.recordEnd(nil)
+		a.node.eventLog.recordEnd(nil)
 	}
 	if was == serving && m.Within > 0 {
 		a.draining = true
@@ -115,7 +115,7 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 // onRemoved fails a node that was removed from the cluster. If a controlled shutdown is in progress, it
 // continues, and the removal is not an error.
 func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
-	if a.phase >= serving && a.node.current.Image().StateOf(a.node.report.Node) == image.Removed {
+	if a.phase >= serving && a.node.current.Image().StateOf(a.node.self) == image.Removed {
 		a.node.changer.NoteOwnRemoval()
 	}
 	if a.phase == stopping {
@@ -181,7 +181,7 @@ func (a *Actor) onLocalDrained(c *kit.Context) {
 	if a.stopping == nil {
 		return
 	}
-	a.node.janitors().Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
+	a.node.storage.janitors(c.Self()).Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
 }
 
 func (a *Actor) onCheckpointsMade(c *kit.Context, m janitor.CheckpointsMade) {
@@ -226,7 +226,7 @@ func (a *Actor) maybeStopped(c *kit.Context) {
 		a.backOff(c)
 		return
 	}
-	a.node.unlockStorage()
+	a.node.storage.unlock()
 	err := a.err
 	if err != nil {
 		err = fmt.Errorf("the node had failed: %w", err)
@@ -253,9 +253,9 @@ func (a *Actor) end(stopped Stopped) {
 
 // onStopping also runs without a controlled shutdown, when the parent stops the broker or the broker panics.
 func (a *Actor) onStopping(c *kit.Context) {
-	a.node.layout.SetLimit(disks.StopLimit)
+	a.node.storage.layout.SetLimit(disks.StopLimit)
 	if a.phase != failed && c.Failed() == nil {
-		a.node.recordEnd(nil)
+		a.node.eventLog.recordEnd(nil)
 	}
 	a.endSeries(c)
 	a.resumeDialing(c)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/groups"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/consumer"
@@ -21,18 +22,39 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
-func (r *resources) groupsSpec() kit.Spec {
-	settings := &r.options.Config.Groups
+// coordinators has what the group and transaction coordinators of a node keep across their restarts.
+type coordinators struct {
+	options *Options
+	view    *clusterView
+	env     *request.Env
+	account *capacity.Account
+
+	metrics              *groupactor.Metrics
+	groups, transactions coordinatorkit.Loaded
+	enforcesACLs         bool // as the group coordinators were started
+}
+
+// areLoaded reports whether the coordinators of all partitions that are led here have read their logs.
+func (cs *coordinators) areLoaded() bool {
+	groups, transactions := cs.view.table.Topic(image.OffsetsTopic), cs.view.table.Topic(image.TransactionsTopic)
+	return (groups == nil || cs.groups.All(groups.Replicas)) &&
+		(transactions == nil || cs.transactions.All(transactions.Replicas))
+}
+
+func (cs *coordinators) groupsSpec() kit.Spec {
+	settings := &cs.options.Config.Groups
 	migration, _ := consumer.ParseMigration(settings.ConsumerMigration) // it was checked to be known
-	r.groupsEnforceACLs = r.policy.Config().Access.ACLs
+	cs.enforcesACLs = cs.view.policy.Config().Access.ACLs
 	return groups.Spec(groups.Options{
-		Table:    r.table,
-		Image:    r.current.Image,
-		Metadata: r.child(nameMetadata),
+		Table:    cs.env.Replicas,
+		Image:    cs.env.Image,
+		Metadata: cs.env.Metadata,
 		Settings: &groupactor.Settings{
-			Metrics: r.groups, Account: r.account,
+			Metrics: cs.metrics, Account: cs.account,
 			Classic: classic.Settings{
 				MinSession: settings.MinSessionTime, MaxSession: settings.MaxSessionTime,
 				InitialDelay: settings.InitialRebalanceDelay, MaxSize: int(settings.MaxSize),
@@ -41,20 +63,20 @@ func (r *resources) groupsSpec() kit.Spec {
 			Consumer: consumer.Settings{
 				Session: settings.ConsumerSessionTime, Heartbeat: settings.ConsumerHeartbeat,
 				MaxSize: int(settings.ConsumerMaxSize), Assignors: strings.Split(settings.ConsumerAssignors, ","),
-				Migration: migration, ClassicMaxSize: int(settings.MaxSize), ACLs: r.groupsEnforceACLs,
+				Migration: migration, ClassicMaxSize: int(settings.MaxSize), ACLs: cs.enforcesACLs,
 				NewID: func() string { return uuid(crand.Reader) },
 			},
-			Image:            r.current.Image,
-			NodeID:           r.options.Config.NodeID,
-			Leader:           r.leaderOfID,
-			Brokers:          r.child(nameBrokers),
-			Retention:        func() time.Duration { return r.policy.Config().Groups.OffsetsRetention },
+			Image:            cs.env.Image,
+			NodeID:           cs.options.Config.NodeID,
+			Leader:           cs.view.leaderOfID,
+			Brokers:          cs.env.Brokers,
+			Retention:        func() time.Duration { return cs.view.policy.Config().Groups.OffsetsRetention },
 			MaxMetadataBytes: int(settings.OffsetMetadataBytes),
 		},
 		CleanupInterval: settings.RetentionCheckInterval,
 		Low:             partition.LacksSpace,
-		Loaded:          r.loaded[image.OffsetsTopic],
-		Log:             r.options.Log,
+		Loaded:          &cs.groups,
+		Log:             cs.options.Log,
 	})
 }
 
@@ -73,50 +95,29 @@ func uuid(random io.Reader) string {
 const maxTransactionalIDs = 100_000
 
 // transactionsSpec returns the spec of the actor that manages this node's transaction coordinators.
-func (r *resources) transactionsSpec() kit.Spec {
-	settings := &r.options.Config.Transactions
+func (cs *coordinators) transactionsSpec() kit.Spec {
+	settings := &cs.options.Config.Transactions
 	return transactions.Spec(transactions.Options{
-		Table:    r.table,
-		Image:    r.current.Image,
-		Metadata: r.child(nameMetadata),
+		Table:    cs.env.Replicas,
+		Image:    cs.env.Image,
+		Metadata: cs.env.Metadata,
 		Coordinator: coordinator.Options{
 			Settings: &coordinator.Settings{
-				MaxTimeout: settings.MaxTime, MaxIDs: maxTransactionalIDs, Account: r.account,
-				Retention:  func() time.Duration { return r.policy.Config().Transactions.IDExpiration },
-				TxnVersion: func() int16 { return int16(r.current.Image().Feature(features.TransactionVersion)) },
+				MaxTimeout: settings.MaxTime, MaxIDs: maxTransactionalIDs, Account: cs.account,
+				Retention:  func() time.Duration { return cs.view.policy.Config().Transactions.IDExpiration },
+				TxnVersion: func() int16 { return int16(cs.env.Image().Feature(features.TransactionVersion)) },
 			},
 			AbortInterval:   settings.AbortCheckInterval,
 			CleanupInterval: settings.ExpiryCheckInterval,
-			Metadata:        r.child(nameMetadata),
-			Brokers:         r.child(nameBrokers),
-			Leader:          r.leaderOf,
+			Metadata:        cs.env.Metadata,
+			Brokers:         cs.env.Brokers,
+			Leader:          cs.view.leaderOf,
 			Low:             partition.LacksSpace,
-			Metrics:         coordinator.NewMetrics(r.options.registry),
+			Metrics:         coordinator.NewMetrics(cs.options.registry),
 		},
-		Loaded: r.loaded[image.TransactionsTopic],
-		Log:    r.options.Log,
+		Loaded: &cs.transactions,
+		Log:    cs.options.Log,
 	})
-}
-
-// leaderOf returns which node leads a partition, as a coordinator.Leader. Any goroutine may call it.
-func (r *resources) leaderOf(topic string, index int32) (node int32, found, exists bool) {
-	known := r.current.Image().Topic(topic)
-	node, exists = r.leaderIn(known, index)
-	return node, known != nil, exists
-}
-
-// leaderOfID is like leaderOf, but takes a topic id. It is a groupactor.Leader.
-func (r *resources) leaderOfID(topic [16]byte, index int32) (node int32, exists bool) {
-	return r.leaderIn(r.current.Image().TopicByID(topic), index)
-}
-
-func (r *resources) leaderIn(topic *image.Topic, index int32) (node int32, exists bool) {
-	p, exists := topic.Partition(index)
-	if !exists {
-		return partition.NoLeader, false
-	}
-	replica := r.table.LookupID(topic.ID, index)
-	return r.leaders.Newest(p.Group, replica, r.options.Config.NodeID).Node, true
 }
 
 // sharesSpec returns the spec of the actor that manages this node's share-partitions (KIP-932).

@@ -2,22 +2,16 @@ package broker
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/raftactor/applier"
-	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // explainRemoval adds the remedy if the cluster has refused a node that has set its damaged data aside. That
 // data returns to its place when the node stops.
 func (a *Actor) explainRemoval(err error) error {
-	dir := a.node.storage.Dir
+	dir := a.node.storage.home.Dir
 	if dir.Replaced() == "" || !dir.Fresh() {
 		return err
 	}
@@ -32,13 +26,13 @@ func (a *Actor) checkRecovery(c *kit.Context) {
 	}
 	r := a.node
 	var lost []string
-	for _, s := range r.shards.FailedAlone(r.storage.Disk) {
+	for _, s := range r.storage.shards.FailedAlone(r.storage.home.Disk) {
 		lost = append(lost, s.ID())
 	}
-	switch dir := r.storage.Dir; {
-	case r.shards.Salvaged():
+	switch dir := r.storage.home.Dir; {
+	case r.storage.shards.Salvaged():
 		if opened(r.table) && r.allInSync() {
-			for _, s := range r.shards.Working() {
+			for _, s := range r.storage.shards.Working() {
 				s.Janitor.Tell(storage.CaughtUp{}) // That is the address of the storage actor.
 			}
 		}
@@ -47,31 +41,8 @@ func (a *Actor) checkRecovery(c *kit.Context) {
 	default:
 		// After a forced removal the old files may be the last copy, until an operator acknowledges the loss.
 		losses, _ := image.Losses(r.current.Image())
-		if len(losses) == 0 && len(r.shards.Damage()) == 0 && r.allInSync() {
+		if len(losses) == 0 && len(r.storage.shards.Damage()) == 0 && r.allInSync() {
 			r.child(nameStorage).Tell(storage.Recovered{Shards: lost})
 		}
 	}
-}
-
-// allInSync reports whether this node is in the ISR of all its partitions.
-func (r *resources) allInSync() bool {
-	node := r.options.Config.NodeID
-	for topic := range r.current.Image().Topics() {
-		for _, p := range topic.Partitions {
-			if _, here := p.ReplicaOn(node); here && !slices.Contains(r.leaders.Of(p.Group).InSync, node) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// skipEntry is the group.Skip of all groups.
-func (r *resources) skipEntry(
-	id wal.GroupID, machine []byte, entries []applier.Entry, term uint64,
-) []byte {
-	if id == image.MetadataGroup {
-		return metadata.SkipEntry(r.current.Image(), entries, group.MaxSalvages(term))
-	}
-	return partition.SkipEntry(machine, entries, term)
 }

@@ -5,30 +5,31 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
+	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // eraseAfter returns the deadline of deleted records.
-func (r *resources) eraseAfter() time.Duration {
-	return cmp.Or(r.options.Config.Storage.EraseAfter, 24*time.Hour)
+func eraseAfter(options *Options) time.Duration {
+	return cmp.Or(options.Config.Storage.EraseAfter, 24*time.Hour)
 }
 
 // allowHolesAfterUpgrade keeps segments in their old format while a rolling upgrade can be rolled back.
-func (r *resources) allowHolesAfterUpgrade() {
-	current := r.current
-	for _, s := range r.shards.All() {
+func (d *nodeStorage) allowHolesAfterUpgrade(current *metadata.Current) {
+	for _, s := range d.shards.All() {
 		s.Shared.AllowHoles(func() bool { return current.Image().Reads(image.PolicyFormat) })
 	}
 }
 
 // keptFolderFinder returns the function that looks for old set-aside folders.
-func (r *resources) keptFolderFinder() func() {
-	reporter, fsys, age, shards := r.report, listingFS{r.options.FS, r.shards}, r.eraseAfter(), r.shards
+func (d *nodeStorage) keptFolderFinder(reporter *report.Reporter, options *Options) func() {
+	fsys, age := listingFS{options.FS, d.shards}, eraseAfter(options)
 	return func() {
 		var partitions, others []string
-		for _, s := range shards.Working() {
+		for _, s := range d.shards.Working() {
 			partitions, others = append(partitions, s.Topics()), append(others, s.Path(), s.Shared.Store().Dir())
 		}
 		reporter.FindKeptFolders(fsys, age, partitions, others)

@@ -3,9 +3,8 @@ package broker
 import (
 	"math"
 
+	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
-
-	"github.com/chronik-go/chronik/actors/kit"
 )
 
 // reservedDescriptors is the number of file descriptors that neither clients nor segments may use. They are
@@ -17,30 +16,29 @@ const reservedDescriptors = 512
 const shardDescriptors = 128
 
 // boundDescriptors lowers the limit of connections, if necessary, to the number of files that the process may
-// open, and returns the limit of open segment files. Go has already raised the soft limit to the hard one. A
-// node does not change more than that: the process may belong to another program.
-func (r *resources) boundDescriptors(c *kit.Context) (segments int) {
+// open. Go has already raised the soft limit to the hard one. A node does not change more than that: the
+// process may belong to another program.
+func (b *budgets) boundDescriptors(log *zerolog.Logger, options *Options, shards int) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		r.sockets = math.MaxInt32
-		return maxOpenFiles // a system that has no such limit
+		b.sockets, b.segments = math.MaxInt32, maxOpenFiles // a system that has no such limit
+		return
 	}
 	most := int(min(uint64(limit.Cur), math.MaxInt32))
-	most -= min(shardDescriptors*(len(r.shards.All())-1), most/2)
-	if registry := &r.options.Config.Registry; registry.IsOn() {
+	most -= min(shardDescriptors*(shards-1), most/2)
+	if registry := &options.Config.Registry; registry.IsOn() {
 		registry.Connections = min(registry.Connections, int32(most/8))
 		most -= int(registry.Connections)
 	}
-	configured := int(r.options.Config.Limits.Connections)
+	configured := int(options.Config.Limits.Connections)
 	connections, segments := divideDescriptors(most, configured, maxOpenFiles)
-	r.sockets = most - min(reservedDescriptors, most/4) - segments
+	b.sockets, b.segments = most-min(reservedDescriptors, most/4)-segments, segments
 	if connections < configured || segments < maxOpenFiles {
-		c.Log().Info().Int("descriptors", most).Int("connections", connections).Int("configured", configured).
+		log.Info().Int("descriptors", most).Int("connections", connections).Int("configured", configured).
 			Int("segments", segments).
 			Msg("limits.connections and open segments are lowered to fit the open-file limit; raise ulimit -n")
 	}
-	r.options.Config.Limits.Connections = int32(connections)
-	return segments
+	options.Config.Limits.Connections = int32(connections)
 }
 
 // divideDescriptors lowers the wanted numbers of connections and open segments to fit limit file

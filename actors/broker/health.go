@@ -21,7 +21,7 @@ func (r *resources) newMonitor() *health.Monitor {
 		Node: settings.NodeID, System: r.system, Log: r.options.Log,
 		Limits: health.Limits{Silence: settings.Limits.PeerSilence, ExitAfter: settings.Limits.ExitAfterHang},
 		Sample: r.sampleHealth, Needed: r.report.Needed, Changed: r.onHealthChanged, Fenced: r.releaseClients,
-		Paused:    r.recordPause,
+		Paused:    r.eventLog.recordPause,
 		MoveLimit: int64(cmp.Or(max(settings.Reconciler.MoveRate, 0), settings.Limits.CatchupRate)),
 		Loads: func(now time.Time, node int32, load throttle.Load) {
 			r.moves.Observe(now, node, load, moveBacklog(r.report.Plan.Load()))
@@ -30,39 +30,40 @@ func (r *resources) newMonitor() *health.Monitor {
 }
 
 func (r *resources) sampleHealth() health.Sample {
-	sample := health.Sample{DiskFull: r.storage.Space.Low()}
-	for _, s := range r.shards.All() {
-		if s.Condition == nil {
-			sample.Latency = max(sample.Latency, s.Latency.Take())
-		}
-	}
-	for _, shards := range r.further {
-		sample.Disks = append(sample.Disks, sampleDisk(shards))
-	}
+	sample := r.storage.sampleDisks()
 	if r.peers != nil {
 		sample.Clients = r.produces.Take(r.shared.Metrics)
 		sample.Contacts, sample.Controller = r.peers.Contacts(), new(r.current.Controller())
 	}
-	self := r.current.Image().Broker(r.report.Node)
+	self := r.current.Image().Broker(r.self)
 	if self != nil && r.lost.Has(image.MetadataGroup, uint64(self.Replica())) {
 		sample.Defect = "has no working replica of the metadata log"
 	}
 	return sample
 }
 
-func sampleDisk(shards []*shard.Shard) health.Disk {
-	disk := health.Disk{Failed: shards[0].Failure() != nil}
-	disk.Oldest, disk.Weighted = shards[0].Condition.Waits()
-	for _, s := range shards {
-		disk.Actors = append(disk.Actors, s.Janitor.ID()) // That is the storage actor.
-		disk.Latency = max(disk.Latency, s.Latency.Take())
+func (d *nodeStorage) sampleDisks() health.Sample {
+	sample := health.Sample{DiskFull: d.home.Space.Low()}
+	for _, s := range d.shards.All() {
+		if s.Condition == nil {
+			sample.Latency = max(sample.Latency, s.Latency.Take())
+		}
 	}
-	return disk
+	for _, shards := range d.further {
+		disk := health.Disk{Failed: shards[0].Failure() != nil}
+		disk.Oldest, disk.Weighted = shards[0].Condition.Waits()
+		for _, s := range shards {
+			disk.Actors = append(disk.Actors, s.Janitor.ID()) // That is the storage actor.
+			disk.Latency = max(disk.Latency, s.Latency.Take())
+		}
+		sample.Disks = append(sample.Disks, disk)
+	}
+	return sample
 }
 
 func (r *resources) onHealthChanged(m health.Changed) {
 	for i, state := range m.After.Disks {
-		disk := r.further[i][0].Condition
+		disk := r.storage.further[i][0].Condition
 		if state == health.DiskIsLost {
 			disk.Fail(shard.HangError(health.MaxDiskStall))
 		}

@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
@@ -14,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 )
 
 // listenerPrefix, followed by a listener's name, is the name of its actor.
@@ -27,66 +29,72 @@ type kafkaListener struct {
 	conn     conn.ListenerConfig // TLS and SASL
 }
 
-// kafkaListeners lists all Kafka listeners, beginning with the listener of bind.kafka.
-type kafkaListeners []*kafkaListener
+// kafkaListeners are the Kafka listeners of a node. The node registers no endpoint before it is admitted and
+// all listeners are bound, and a listener that is restarted keeps its port.
+type kafkaListeners struct {
+	self      int32
+	all       []*kafkaListener // beginning with the listener of bind.kafka
+	admitted  bool             // The node may register; see package policyactor.
+	accepting atomic.Bool      // The listeners have been told to open.
+}
 
-func newKafkaListeners(settings *config.Config) kafkaListeners {
-	var all kafkaListeners
+func newKafkaListeners(settings *config.Config) *kafkaListeners {
+	ls := &kafkaListeners{self: settings.NodeID}
 	for _, l := range settings.KafkaListeners() {
-		all = append(all, &kafkaListener{settings: l})
+		ls.all = append(ls.all, &kafkaListener{settings: l})
 	}
-	return all
+	return ls
 }
 
-// bound reports whether all listeners have bound their addresses.
-func (ls kafkaListeners) bound() bool {
-	return !slices.ContainsFunc(ls, func(l *kafkaListener) bool { return l.bound == nil })
-}
-
-// endpoints returns the advertised endpoints, or nil until all listeners are bound.
-func (ls kafkaListeners) endpoints() []image.Endpoint {
-	if !ls.bound() {
-		return nil
-	}
-	endpoints := make([]image.Endpoint, len(ls))
-	for i, l := range ls {
-		endpoints[i] = l.endpoint
+// advertised returns the advertised endpoints, or nil until all listeners are bound.
+func (ls *kafkaListeners) advertised() (endpoints []image.Endpoint) {
+	for _, l := range ls.all {
+		if l.bound == nil {
+			return nil
+		}
+		endpoints = append(endpoints, l.endpoint)
 	}
 	return endpoints
 }
 
 // endpoints returns the endpoints that the node registers, or nil until it is admitted and all listeners are
 // bound. A registration needs an endpoint, so a node without listeners has its pseudo-address.
-func (r *resources) endpoints() []image.Endpoint {
-	if !r.admitted {
+func (ls *kafkaListeners) endpoints() []image.Endpoint {
+	if !ls.admitted {
 		return nil
 	}
-	if len(r.listeners) == 0 {
-		return []image.Endpoint{image.InsideOf(r.options.Config.NodeID)}
+	if len(ls.all) == 0 {
+		return []image.Endpoint{image.InsideOf(ls.self)}
 	}
-	return r.listeners.endpoints()
+	return ls.advertised()
 }
 
 // first returns the bound address of the first listener, which Ready.Kafka reports.
-func (ls kafkaListeners) first() net.Addr {
-	if len(ls) == 0 {
+func (ls *kafkaListeners) first() net.Addr {
+	if len(ls.all) == 0 {
 		return nil
 	}
-	return ls[0].bound
+	return ls.all[0].bound
 }
 
-// onBound records a listener's address. Once all listeners are bound, it has the metadata actor register
-// their advertised endpoints.
-func (a *Actor) onBound(c *kit.Context, m listener.Bound) {
-	at := slices.IndexFunc(a.node.listeners, func(l *kafkaListener) bool { return l.settings.Name == m.Name })
-	l := a.node.listeners[at]
+// noteBound records a listener's address, and reports whether the listener has been bound before.
+func (ls *kafkaListeners) noteBound(m listener.Bound) (rebound bool, err error) {
+	l := ls.all[slices.IndexFunc(ls.all, func(l *kafkaListener) bool { return l.settings.Name == m.Name })]
 	if m.Err != nil {
-		a.onFatal(c, fmt.Errorf("listen for Kafka clients on %s: %w", l.settings.Bind, explainBindError(m.Err)))
+		return false, fmt.Errorf("listen for Kafka clients on %s: %w", l.settings.Bind, explainBindError(m.Err))
+	}
+	rebound = l.bound != nil
+	l.bound, l.endpoint = m.Addr, advertised(&l.settings, m.Addr)
+	return rebound, nil
+}
+
+// onBound has the metadata actor register the advertised endpoints, once all listeners are bound.
+func (a *Actor) onBound(c *kit.Context, m listener.Bound) {
+	rebound, err := a.node.listeners.noteBound(m)
+	if err != nil {
+		a.onFatal(c, err)
 		return
 	}
-	rebound := l.bound != nil
-	l.bound = m.Addr
-	l.endpoint = advertised(&l.settings, m.Addr)
 	a.announce(c)
 	if rebound && a.phase == serving && a.children.named(listenerPrefix+m.Name).started {
 		c.Self().Child(listenerPrefix + m.Name).Tell(listener.Open{})
@@ -107,9 +115,9 @@ func advertised(settings *config.Listener, bound net.Addr) image.Endpoint {
 	}
 }
 
-// registered reports whether the image knows this node under all its addresses.
-func registered(i *image.Image, node int32, endpoints []image.Endpoint) bool {
-	broker := i.Broker(node)
+// areRegistered reports whether the image knows this node under all its addresses.
+func (ls *kafkaListeners) areRegistered(i *image.Image) bool {
+	broker, endpoints := i.Broker(ls.self), ls.endpoints()
 	return broker != nil && endpoints != nil && slices.Equal(broker.Endpoints, endpoints)
 }
 
@@ -120,13 +128,13 @@ func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
 	}
 	configs := r.configs()
 	return listener.Spec(listener.Options{
-		Config: l.conn, Address: address, Paused: true, IsOpen: r.accepting.Load,
-		MaxConnections: r.sockets, MaxPerHost: r.sockets, Sockets: r.security.sockets,
+		Config: l.conn, Address: address, Paused: true, IsOpen: r.listeners.accepting.Load,
+		MaxConnections: r.budgets.sockets, MaxPerHost: r.budgets.sockets, Sockets: r.security.sockets,
 		PerHost: quotas.PerHost(func() (standard int, overrides string) {
 			now := configs()
 			return int(now.BrokerInt(kafka.MaxPerHost)), now.BrokerValue(kafka.MaxPerHostOverrides)
 		}),
-		OnAccept:   r.handles.Handles.Fit,
+		OnAccept:   r.storage.handles.Fit,
 		DynamicMax: func() int { return int(configs().BrokerInt(kafka.MaxConnections)) },
 		Events:     r.events, Shared: r.shared, Log: r.options.Log, Listen: r.options.listen(),
 	})
@@ -141,13 +149,13 @@ func (a *Actor) stopListeners(c *kit.Context) {
 	}
 }
 
-// warnOfOpenListeners logs the listeners that give unauthenticated clients on other machines full access.
-func (r *resources) warnOfOpenListeners(c *kit.Context) {
-	if state := r.policy.State(); deniesByDefault(&state.Config) || len(state.WeakListeners) > 0 {
+// warnIfOpen logs the listeners that give unauthenticated clients on other machines full access.
+func (ls *kafkaListeners) warnIfOpen(c *kit.Context, state *policy.State) {
+	if deniesByDefault(&state.Config) || len(state.WeakListeners) > 0 {
 		return
 	}
 	var open []string
-	for _, l := range r.listeners {
+	for _, l := range ls.all {
 		address, real := l.bound.(*net.TCPAddr)
 		if real && !address.IP.IsLoopback() && !l.settings.RequiresAuth() {
 			open = append(open, l.settings.Name+" ("+address.String()+")")
@@ -161,7 +169,7 @@ func (r *resources) warnOfOpenListeners(c *kit.Context) {
 
 func (r *resources) tunnelDialer() tunnel.Dialer {
 	return tunnel.Dialer{
-		NodeID: r.options.Config.NodeID, Listener: image.Embedded, Actor: r.child(nameTunnel), Links: r.links(),
+		NodeID: r.self, Listener: image.Embedded, Actor: r.child(nameTunnel), Links: r.links(),
 	}
 }
 
@@ -169,6 +177,6 @@ func (r *resources) tunnelSpec(paused bool) kit.Spec {
 	settings := &r.options.Config
 	return tunnel.Spec(tunnel.Options{
 		NodeID: settings.NodeID, Paused: paused, MaxConnections: int(settings.Limits.Connections),
-		IsOpen: r.accepting.Load, Shared: r.shared, Log: r.options.Log,
+		IsOpen: r.listeners.accepting.Load, Shared: r.shared, Log: r.options.Log,
 	})
 }

@@ -16,7 +16,7 @@ import (
 // has stored them all, or cannot before an upgrade. The status lists them meanwhile. The image must have
 // caught up.
 func (a *Actor) reportLosses(c *kit.Context) (areStored bool) {
-	dir, areStored := a.node.storage.Dir, true
+	dir, areStored := a.node.storage.home.Dir, true
 	for _, text := range dir.Losses() {
 		if !a.node.report.ReportLoss(a.node.child(nameMetadata), text) {
 			areStored = false
@@ -30,7 +30,7 @@ func (a *Actor) reportLosses(c *kit.Context) (areStored bool) {
 // checkCopy adopts a copied data directory once the other nodes have had their say. The image must have
 // caught up.
 func (a *Actor) checkCopy(c *kit.Context) {
-	dir := a.node.storage.Dir
+	dir := a.node.storage.home.Dir
 	if !dir.Copied() {
 		return
 	}
@@ -56,7 +56,7 @@ func (a *Actor) onPeerRefused(c *kit.Context, m link.Refused) {
 	if _, is := errors.AsType[*datadir.RefusedError](m.Err); !is {
 		return
 	}
-	dir, err := a.node.storage.Dir, m.Err
+	dir, err := a.node.storage.home.Dir, m.Err
 	if a.phase == serving {
 		text := fmt.Sprintf("node %d has served clients on an older copy of its data directory until %s, so that "+
 			"copy and the nodes with newer data may each have records that the other lacks",

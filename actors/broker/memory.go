@@ -5,8 +5,10 @@ import (
 	"math"
 	"runtime/debug"
 
+	"github.com/rs/zerolog"
+
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/internal/capacity"
@@ -42,22 +44,22 @@ type memory struct {
 // boundMemory lowers the limits of requests, if necessary, to fit the memory limit of the process. The
 // runtime knows that limit, whether it was set by this program, the environment, or the program that this
 // node is part of.
-func (r *resources) boundMemory(c *kit.Context) {
+func (b *budgets) boundMemory(log *zerolog.Logger, options *Options) {
 	limit := debug.SetMemoryLimit(-1) // negative only reads it
-	r.memory = memory{limit: limit, cache: limit / cachePart}
-	r.memory.tails = r.options.Machine.tailBytes(&r.options.Config, r.memory.cache)
+	b.memory = memory{limit: limit, cache: limit / cachePart}
+	b.memory.tails = options.Machine.tailBytes(&options.Config, b.memory.cache)
 	if limit < lowMemory {
-		r.memory.socket = int(limit / socketsPart)
+		b.memory.socket = int(limit / socketsPart)
 	}
-	configured := r.options.Config.Limits
+	configured := options.Config.Limits
 	bounded := fitLimits(configured, config.Size(limit))
 	if bounded != configured {
-		c.Log().Info().Stringer("memory", config.Size(limit)).
+		log.Info().Stringer("memory", config.Size(limit)).
 			Stringer("limits.request_memory", bounded.RequestMemory).
 			Stringer("limits.request_bytes", bounded.RequestBytes).
 			Msg("the process may take little memory, so requests may, too; a higher memory.limit allows more")
 	}
-	r.options.Config.Limits = bounded
+	options.Config.Limits = bounded
 }
 
 // fitLimits lowers the request limits to fit a process with the given memory limit.
@@ -77,25 +79,33 @@ func defaultStateMemory(limit int64) int64 {
 }
 
 // openAccount creates the capacity account of the node. The limits of memory and of files must be known.
-func (r *resources) openAccount() *capacity.Account {
-	settings, configs := &r.options.Config, r.configs()
+func (b *budgets) openAccount(options *Options, configs func() kafkaconfig.Layers) {
+	settings := &options.Config
 	switch limits := &settings.Limits; {
 	case limits.StateMemory != 0:
-	case r.memory.limit == math.MaxInt64:
+	case b.memory.limit == math.MaxInt64:
 		limits.StateMemory = config.Unlimited
 	default:
-		limits.StateMemory = config.Size(defaultStateMemory(r.memory.limit))
+		limits.StateMemory = config.Size(defaultStateMemory(b.memory.limit))
 	}
 	bytes := int64(settings.Limits.StateMemory)
 	if bytes == config.Unlimited {
 		bytes = capacity.Unlimited
 	}
-	account := capacity.NewAccount(settings.NodeID, bytes, r.options.Log)
-	sockets, sessions := r.sockets, cmp.Or(int(settings.Limits.FetchSessions), fetch.DefaultSessions)
-	account.WatchCount(capacity.Connections, "limits.connections", func() int {
-		return min(sockets, int(configs().BrokerInt(kafkaconfig.MaxConnections)))
+	b.account = capacity.NewAccount(settings.NodeID, bytes, options.Log)
+	sessions := cmp.Or(int(settings.Limits.FetchSessions), fetch.DefaultSessions)
+	b.account.WatchCount(capacity.Connections, "limits.connections", func() int {
+		return min(b.sockets, int(configs().BrokerInt(kafkaconfig.MaxConnections)))
 	})
-	account.WatchCount(capacity.FetchSessions, "limits.fetch_sessions", func() int { return sessions })
-	r.options.registry.MustRegister(account)
-	return account
+	b.account.WatchCount(capacity.FetchSessions, "limits.fetch_sessions", func() int { return sessions })
+	options.registry.MustRegister(b.account)
+}
+
+func (b *budgets) connSettings(limits *config.Limits) conn.Settings {
+	return conn.Settings{
+		MaxRequestBytes: int(limits.RequestBytes), MaxHeldBytes: int64(limits.ConnectionMemory),
+		MaxInFlight: int(limits.Pipeline), MaxIdle: limits.IdleTime,
+		MaxStall: limits.StallTime, MaxWriteStall: limits.StallTime,
+		MaxAnswerBytes: b.memory.limit, SocketBytes: b.memory.socket, ProduceBurst: int(limits.ProduceBurst),
+	}
 }

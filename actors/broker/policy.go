@@ -21,17 +21,17 @@ import (
 // never from Options.Config. This file has what cannot work that way: ports that close, and cached values.
 
 func (r *resources) openPolicy() {
-	empty := r.storage.Dir.Fresh()
-	r.policy, r.admitted = policy.NewView(r.options.Config, empty, r.current), !empty || r.peers == nil
-	r.report.Policy = r.policy
+	empty := r.storage.home.Dir.Fresh()
+	r.policy = policy.NewView(r.options.Config, empty, r.current)
+	r.report.Policy, r.listeners.admitted = r.policy, !empty || r.peers == nil
 }
 
 func (r *resources) policySpec() kit.Spec {
 	options := policyactor.Options{
-		NodeID: r.options.Config.NodeID, View: r.policy, Current: r.current, Peers: r.peers, Events: r.events,
+		NodeID: r.self, View: r.policy, Current: r.current, Peers: r.peers, Events: r.events,
 		Metadata: r.child(nameMetadata), Brokers: r.child(nameBrokers), Raft: r.child(nameRaft), Log: r.options.Log,
 	}
-	if r.remote != nil {
+	if r.remote.hasBucket() {
 		options.BucketOwner = func(ctx context.Context) (string, error) {
 			ownership, err := r.remote.prefix.ReadOwnership(ctx)
 			if errors.Is(err, archive.ErrEmpty) {
@@ -51,8 +51,8 @@ func (a *Actor) onPolicyChanged(c *kit.Context, m policyactor.Changed) {
 	case m.Err != nil:
 		a.onFatal(c, m.Err)
 		return
-	case m.Admitted && !a.node.admitted:
-		a.node.admitted = true
+	case m.Admitted && !a.node.listeners.admitted:
+		a.node.listeners.admitted = true
 		a.announce(c)
 	}
 	a.settled = a.settled || m.Settled
@@ -63,7 +63,7 @@ func (a *Actor) onPolicyChanged(c *kit.Context, m policyactor.Changed) {
 
 // announce has the metadata actor register the node, once its endpoints are known.
 func (a *Actor) announce(c *kit.Context) {
-	if endpoints := a.node.endpoints(); endpoints != nil {
+	if endpoints := a.node.listeners.endpoints(); endpoints != nil {
 		c.Self().Child(nameMetadata).Tell(metadata.Announce{Endpoints: endpoints})
 	}
 }
@@ -79,7 +79,7 @@ func (a *Actor) applyPolicy(c *kit.Context) {
 		a.onFatal(c, err)
 		return
 	}
-	for _, l := range a.node.listeners {
+	for _, l := range a.node.listeners.all {
 		child := a.children.named(listenerPrefix + l.settings.Name)
 		switch weak := slices.Contains(state.WeakListeners, strings.ToLower(l.settings.Name)); {
 		case weak && child.started:
@@ -90,8 +90,8 @@ func (a *Actor) applyPolicy(c *kit.Context) {
 		}
 	}
 	// Consumer groups authorize their regular expressions when they are loaded, so they are loaded again.
-	if enforced := state.Config.Access.ACLs; enforced != a.node.groupsEnforceACLs {
-		a.node.groupsEnforceACLs = enforced
+	if enforced := state.Config.Access.ACLs; enforced != a.node.coordinators.enforcesACLs {
+		a.node.coordinators.enforcesACLs = enforced
 		a.children.named(nameGroups).restarts = nil // This restart is no failure.
 		c.Stop(c.Self().Child(nameGroups))
 	}

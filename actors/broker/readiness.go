@@ -33,31 +33,20 @@ func (a *Actor) onLeadersReady(c *kit.Context) {
 
 // awaitsPromotion reports whether this node has yet to become a voter of the metadata quorum.
 func (a *Actor) awaitsPromotion() bool {
-	return slices.Contains(a.node.current.PendingVoters(), a.node.options.Config.NodeID)
+	return slices.Contains(a.node.current.PendingVoters(), a.node.self)
 }
 
 // coordinatorsLoaded reports whether this node's group and transaction coordinators have loaded their logs.
 // Until then, lists of groups and transactions would wrongly be empty. It also prompts the coordinators'
 // managers, which otherwise check only once a second.
 func (a *Actor) coordinatorsLoaded(c *kit.Context) bool {
-	if loaded(a.node.table, a.node.loaded) {
+	if a.node.coordinators.areLoaded() {
 		return true
 	}
 	for _, name := range []string{nameGroups, nameTransactions} {
 		c.Self().Child(name).Tell(coordinatorkit.Look{})
 	}
 	return false
-}
-
-// loaded reports whether the coordinators of all partitions that are led here have read their logs.
-func loaded(table *partition.Table, topics map[string]*coordinatorkit.Loaded) bool {
-	all := true
-	for name, coordinators := range topics {
-		if topic := table.Topic(name); topic != nil && !coordinators.All(topic.Replicas) {
-			all = false
-		}
-	}
-	return all
 }
 
 // opened reports whether every local replica has either opened its log or gone offline.

@@ -11,12 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/registry/access"
 	"github.com/chronik-go/chronik/actors/ops/registry/server"
@@ -39,7 +36,7 @@ type schemaRegistry struct {
 }
 
 // prepareRegistry creates the schema registry's store and handler, if the registry is on.
-func (r *resources) prepareRegistry() (err error) {
+func (r *resources) prepareRegistry(common admin.Access) (err error) {
 	settings, env := &r.options.Config.Registry, r.shared.Env
 	if !settings.IsOn() {
 		return nil
@@ -47,7 +44,7 @@ func (r *resources) prepareRegistry() (err error) {
 	s := &schemaRegistry{store: registry.NewStore(r.system, r.child(nameRegistry)), scheme: "http://"}
 	env.Schemas, env.RegistryURL = s.store, s.url
 	s.store.Meter(r.options.registry)
-	if s.access, err = r.newRegistryAccess(); err != nil {
+	if s.access, err = r.security.newRegistryAccess(common); err != nil {
 		return err
 	}
 	build := admin.ReadBuild()
@@ -69,35 +66,17 @@ func (r *resources) prepareRegistry() (err error) {
 		Listen:  r.options.listen(), Owner: r.events, Log: r.options.Log,
 	}
 	if settings.TLS.Cert != "" {
-		reloader, err := r.watchCertificate(tlsfiles.Registry(&r.options.Config))
+		reloader, err := r.security.watchCertificate(tlsfiles.Registry(&r.options.Config))
 		if err != nil {
 			return fmt.Errorf("[registry.tls]: %w", err)
 		}
 		s.listener.TLS, s.scheme = reloader.Server(), "https://"
 	}
+	if r.options.Config.Admin.Registry.URL == "" {
+		r.security.consoleRegistry.BuiltIn = s.transport
+	}
 	r.schemas, r.report.Registry = s, s.status
 	return nil
-}
-
-// newRegistryAccess decides which credentials the schema registry accepts. It requires a login if any Kafka
-// listener does, because a listener without one is usually bound to a private address.
-func (r *resources) newRegistryAccess() (*access.Control, error) {
-	settings := &r.options.Config
-	names, err := certs.ParsePrincipalRules(settings.Registry.TLS.Names)
-	if err != nil {
-		return nil, fmt.Errorf("registry.tls.names: %w", err)
-	}
-	logins := r.httpLogins()
-	return access.New(admin.Access{
-		Env: r.shared.Env, Starting: r.report.IsStarting, Certificate: names.Principal,
-		Update: func(access *admin.Access) {
-			state := r.policy.State()
-			// A certificate is no login if a header names a proxy. Its holder must not become anonymous that way.
-			needsCertificate := state.HasLogins() && state.Config.Registry.TLS.Clients == config.CertificatesRequired
-			access.Logins, access.Closed = logins(state), state.Closed(policy.RegistryPort)
-			access.RequireLogin = needsCertificate || state.RequiresLogin()
-		},
-	}), nil
 }
 
 func (r *resources) registrySpec() kit.Spec     { return registry.Spec(r.registryOptions()) }
@@ -139,16 +118,11 @@ func (a *Actor) onRegistryBound(c *kit.Context, m server.Bound) {
 	}
 }
 
-// registryTransport returns a transport that calls the registry in this process for an authenticated
-// principal, or nil if the registry is off. Any goroutine may call it.
-func (r *resources) registryTransport(principal string, groups acl.Groups, host string) http.RoundTripper {
-	s := r.schemas
-	if s == nil {
-		return nil
-	}
-	as := authenticateFunc(s.access.As(principal, groups, host))
+// transport returns a transport that calls the registry in this process for an authenticated principal.
+func (r *schemaRegistry) transport(principal string, groups acl.Groups, host string) http.RoundTripper {
+	as := authenticateFunc(r.access.As(principal, groups, host))
 	return admin.HandlerTransport{Handler: http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
-		s.api.ServeHTTP(w, request.WithContext(context.WithValue(request.Context(), authenticateKey{}, as)))
+		r.api.ServeHTTP(w, request.WithContext(context.WithValue(request.Context(), authenticateKey{}, as)))
 	})}
 }
 

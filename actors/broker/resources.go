@@ -3,30 +3,20 @@ package broker
 import (
 	"fmt"
 	"net"
-	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/broker/internal/changes"
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
-	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
-	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
-	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/actors/ops/mirror/progress"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
@@ -35,14 +25,11 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/telemetry"
-	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/pemfile"
-	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/partitionlog"
-	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/shard/shardmetrics"
 )
 
@@ -52,55 +39,35 @@ const (
 	maxIndexBytes = 64 << 20
 )
 
-// resources has the state that the children of a node share, and that outlives their restarts. Its methods
-// create that state and the children's specs. When a child runs is up to Actor.
+// resources has the state that the children of a node share, and that outlives their restarts. It connects
+// its parts, and makes the specs of the children that need several of them. When a child runs is up to Actor.
 type resources struct {
+	clusterView
 	system    *kit.System
 	options   Options
 	root      kit.Address
 	events    kit.Address // the root, for events that are sent only once; see resync.Inbox
+	fail      func(error) // tells the owner of the node that it has to stop; any goroutine may call it
 	report    *report.Reporter
 	changer   *changes.Changer
-	process   *eventlog.Process
-	lostLinks []int32 // the nodes whose links have gone down, and are not up again
-	current   *metadata.Current
-	table     *partition.Table
-	leaders   *partition.Leaders
-	loaded    map[string]*coordinatorkit.Loaded // by the coordinators' internal topic
+	eventLog  nodeEvents
+	storage   nodeStorage
+	listeners *kafkaListeners
 	requests  interbroker.Sequence
-	lost      *raftactor.OfflineReplicas
-	listeners kafkaListeners
-	perDisk   int                      // see shardsPerDisk
-	moves     *throttle.Adaptive       // the rates of moves, unless reconciler.move_rate is set
-	produces  conn.LatencySampler      // for the health monitor alone
-	unlocks   atomic.Pointer[[]func()] // see storage.Config.DeferUnlock
+	moves     *throttle.Adaptive  // the rates of moves, unless reconciler.move_rate is set
+	produces  conn.LatencySampler // for the health monitor alone
 
 	// These are set once the data directory is open.
-	storage    *shard.Shard // the home shard
-	layout     *shard.Layout
-	shards     *shard.Set
-	further    [][]*shard.Shard // see furtherDisks
-	partitions map[*shard.Shard]*partition.Options
-	sockets    int    // file descriptors available for client connections
-	memory     memory // memory limits of the children
-	account    *capacity.Account
-	security   *security
-	policy     *policy.View
-	peers      *link.Peers // nil on a standalone node
-	health     *health.Monitor
-	fail       func(error)        // tells the owner of the node that it has to stop; any goroutine may call it
-	handles    *partition.Options // of the home shard
-	strays     func() int
-	remote     *remote // nil: the node has no bucket
-	groups     *groupactor.Metrics
-	telemetry  telemetry.Options
-	refetch    kit.Spec // made only once, because that registers metrics
-	shared     *conn.Shared
-	accepting  atomic.Bool     // The listeners have been told to open.
-	schemas    *schemaRegistry // nil if the schema registry is off
-
-	admitted          bool // The node may register; see package policyactor.
-	groupsEnforceACLs bool // as the group coordinators were started
+	budgets      budgets
+	security     *security
+	peers        *link.Peers // nil on a standalone node
+	health       *health.Monitor
+	remote       remote
+	coordinators coordinators
+	telemetry    telemetry.Options
+	refetch      kit.Spec // made only once, because that registers metrics
+	shared       *conn.Shared
+	schemas      *schemaRegistry // nil if the schema registry is off
 
 	raft     net.Addr      // address of the peer listener; nil until it is bound
 	http     net.Addr      // the same for the HTTP listener
@@ -111,9 +78,7 @@ type resources struct {
 func newResources(system *kit.System, options Options, fail func(error)) *resources {
 	r := &resources{
 		system: system, options: options, fail: onlyOnce(fail),
-		current: metadata.NewCurrent(), table: partition.NewTable(), leaders: partition.NewLeaders(),
-		loaded: map[string]*coordinatorkit.Loaded{image.OffsetsTopic: {}, image.TransactionsTopic: {}},
-		lost:   new(raftactor.OfflineReplicas), listeners: newKafkaListeners(&options.Config),
+		clusterView: newClusterView(options.Config.NodeID), listeners: newKafkaListeners(&options.Config),
 		moves: &throttle.Adaptive{Self: options.Config.NodeID, Max: int64(options.Config.Limits.CatchupRate)},
 	}
 	r.report = report.New(&options.Config, report.Sources{
@@ -125,9 +90,6 @@ func newResources(system *kit.System, options Options, fail func(error)) *resour
 
 func (r *resources) child(name string) kit.Address { return r.root.Child(name) }
 
-// isOn reports whether the cluster has a feature that uses a system topic. Any goroutine may call it.
-func (r *resources) isOn(feature systemtopics.Feature) bool { return r.policy.State().IsOn(feature) }
-
 // links returns peers as an interface, which is nil on a standalone node.
 func (r *resources) links() link.Links {
 	if r.peers == nil {
@@ -136,96 +98,109 @@ func (r *resources) links() link.Links {
 	return r.peers
 }
 
-func (r *resources) routes() health.Routes { return health.NewRoutes(r.report.Node, r.health, r.peers) }
+func (r *resources) routes() health.Routes { return health.NewRoutes(r.self, r.health, r.peers) }
 
 // prepare creates the state that the children share, once the data directory is open.
 func (r *resources) prepare(c *kit.Context) (err error) {
-	openFiles := r.boundDescriptors(c)
-	r.boundMemory(c)
-	r.account = r.openAccount()
-	r.logBudgets(c)
-	settings := r.options.Config
-	r.security = newSecurity(r.options.registry, r.account)
+	shards := r.storage.shards
+	r.budgets.boundDescriptors(c.Log(), &r.options, len(shards.All()))
+	r.budgets.boundMemory(c.Log(), &r.options)
+	r.budgets.openAccount(&r.options, r.configs())
+	r.budgets.log(c.Log(), &r.options, len(shards.All()))
+	r.security = newSecurity(&r.options, &r.clusterView, r.system.Now, &r.budgets)
 	r.health = r.newMonitor()
 	if err := r.joinNetwork(); err != nil {
 		return err
 	}
 	r.openPolicy()
-	handles := partitionlog.NewHandleCache(openFiles, min(maxIndexBytes, r.memory.cache))
-	if err := r.prepareShards(handles); err != nil {
-		return err
-	}
-	// Copy these fields, because the accept loops call the function below even during shutdown.
-	free, open := r.sockets, r.security.sockets.Open
-	r.handles.Handles.Borrow(func() int { return free - open() })
-	if err := r.openRemote(); err != nil {
+	if err := r.prepareReplicas(); err != nil {
 		return err
 	}
 	r.table.Meter(r.options.registry)
-	r.groups = groupactor.NewMetrics(r.options.registry)
 	r.telemetry = telemetry.Options{
-		Node: settings.NodeID, Image: r.current.Image, Metrics: telemetry.NewMetrics(r.options.registry),
+		Node: r.self, Image: r.current.Image, Metrics: telemetry.NewMetrics(r.options.registry),
 		Log: r.options.Log,
 	}
-	if r.telemetry.Collector, err = loadCollector(&settings.ClientMetrics); err != nil {
+	if r.telemetry.Collector, err = loadCollector(&r.options.Config.ClientMetrics); err != nil {
 		return err
 	}
 	r.prepareRepairs()
-	r.report.Peers, r.report.Health, r.report.Shards = r.peers, r.health, r.shards
-	r.options.registry.MustRegister(shardmetrics.New(r.shards))
-	r.report.Moves = mover.NewTable(r.shards, r.moveSettings())
-	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
-	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
-	sessions.Keep(r.memory.cache)
-	fetch.SetAccount(sessions, r.account)
-	r.meterCrossRack(sessions)
-	r.report.Account = r.account
-	r.report.DropAbandoned = func() { fetch.DropAbandoned(sessions, r.shared.Env.Now()) }
-	r.shared = &conn.Shared{
-		Env:      r.env(),
-		Budget:   budget,
-		Sessions: sessions,
-		Metrics:  conn.NewMetrics(r.options.registry, sessions, budget),
-		Settings: r.connSettings(),
-		Faults:   r.options.RequestFaults,
-	}
-	r.report.Mirrors = &progress.Board{Env: r.shared.Env}
-	r.options.registry.MustRegister(r.report.Mirrors)
-	if err := r.secure(); err != nil {
+	r.report.Peers, r.report.Health, r.report.Shards = r.peers, r.health, shards
+	r.options.registry.MustRegister(shardmetrics.New(shards))
+	r.report.Moves = mover.NewTable(shards, r.moveSettings)
+	r.prepareRequests()
+	if err := r.security.secure(r.listeners.all); err != nil {
 		return err
 	}
-	if err := r.prepareAdminAccess(); err != nil {
+	r.report.IssuerProblems = r.security.issuerProblems
+	common := admin.Access{Env: r.shared.Env, Starting: r.report.IsStarting}
+	isNew := r.storage.home.Dir.ClusterID() == ""
+	if err := r.security.prepareAdminAccess(common, r.peers != nil, isNew); err != nil {
 		return err
 	}
-	if err := r.prepareRegistry(); err != nil {
+	if err := r.prepareRegistry(common); err != nil {
 		return err
 	}
 	return r.options.registry.Register(r.report) // Its sources are complete now.
 }
 
+// prepareReplicas prepares the shards and the bucket for the replicas.
+func (r *resources) prepareReplicas() error {
+	handles := partitionlog.NewHandleCache(r.budgets.segments, min(maxIndexBytes, r.budgets.memory.cache))
+	if err := r.storage.prepare(partition.Options{
+		FS: r.options.FS, Handles: handles, Account: r.budgets.account, Log: r.options.Log,
+		Raft: r.child(nameRaft), Mirrors: r.child(nameMirrors), ReportLoss: r.report.ReportLostReplica,
+		Deleted: func(id [16]byte) bool { return r.current.Deleted(id) },
+	}); err != nil {
+		return err
+	}
+	// Copy these fields, because the accept loops call the function below even during shutdown.
+	free, open := r.budgets.sockets, r.security.sockets.Open
+	handles.Borrow(func() int { return free - open() })
+	r.remote = remote{options: &r.options, view: &r.clusterView, report: r.report}
+	return r.remote.open(&r.storage, r.child(nameRemoteFetch))
+}
+
+// prepareRequests creates what the request handlers share, and the parts that need it.
+func (r *resources) prepareRequests() {
+	limits, account := &r.options.Config.Limits, r.budgets.account
+	budget := kit.NewBudget(int64(limits.RequestMemory))
+	sessions := fetch.NewSessions(int(limits.FetchSessions), kit.Random.Uint32())
+	sessions.Keep(r.budgets.memory.cache)
+	fetch.SetAccount(sessions, account)
+	r.meterCrossRack(sessions)
+	env := r.env()
+	r.shared = &conn.Shared{
+		Env: env, Budget: budget, Sessions: sessions, Faults: r.options.RequestFaults,
+		Metrics: conn.NewMetrics(r.options.registry, sessions, budget), Settings: r.budgets.connSettings(limits),
+	}
+	r.report.Account, r.report.Mirrors = account, &progress.Board{Env: env}
+	r.report.DropAbandoned = func() { fetch.DropAbandoned(sessions, env.Now()) }
+	r.options.registry.MustRegister(r.report.Mirrors)
+	r.coordinators = coordinators{
+		options: &r.options, view: &r.clusterView, env: env, account: account,
+		metrics: groupactor.NewMetrics(r.options.registry),
+	}
+	if r.remote.hasBucket() {
+		r.remote.prepareJobs(env, r.peers)
+	}
+}
+
 // prepareRepairs prepares the repair and the erasure of the partitions.
 func (r *resources) prepareRepairs() {
-	r.countStrays()
-	r.shards.ShareScrubRate()
-	r.allowHolesAfterUpgrade()
+	if r.options.Transport == nil { // In a simulation, no other goroutine may use the disk.
+		r.storage.countStrays(r.options.registry)
+	}
+	r.storage.shards.ShareScrubRate()
+	r.storage.allowHolesAfterUpgrade(r.current)
 	r.report.Recopies.Register(r.options.registry)
 	r.refetch = refetch.Spec(refetch.Options{
-		NodeID: r.options.Config.NodeID, Shards: r.shards, Table: r.table, Image: r.current.Image,
+		NodeID: r.self, Shards: r.storage.shards, Table: r.table, Image: r.current.Image,
 		Peers: r.peers, Metrics: r.options.registry, Log: r.options.Log, IsCurrent: r.current.CaughtUp,
 		ReportLoss: func(lost *partitionlog.Doubt, text string) bool {
 			return r.report.ReportLostRecords(r.child(nameMetadata), lost, text)
 		},
 	})
-}
-
-func (r *resources) connSettings() conn.Settings {
-	limits := &r.options.Config.Limits
-	return conn.Settings{
-		MaxRequestBytes: int(limits.RequestBytes), MaxHeldBytes: int64(limits.ConnectionMemory),
-		MaxInFlight: int(limits.Pipeline), MaxIdle: limits.IdleTime,
-		MaxStall: limits.StallTime, MaxWriteStall: limits.StallTime,
-		MaxAnswerBytes: r.memory.limit, SocketBytes: r.memory.socket, ProduceBurst: int(limits.ProduceBurst),
-	}
 }
 
 // loadCollector returns the collector for the metrics of clients, with the CAs of its file.
@@ -241,28 +216,6 @@ func loadCollector(settings *config.ClientMetrics) (collector telemetry.Collecto
 		return collector, fmt.Errorf("client_metrics.ca: %w", err)
 	}
 	return collector, nil
-}
-
-// countStrays counts the renamed directories of unknown partitions. They are counted on request, since
-// operators remove them.
-func (r *resources) countStrays() {
-	shards := r.shards
-	count := func() (sum int) {
-		for _, s := range shards.Working() {
-			if strays, err := partitionlog.Strays(s.FS, s.Topics()); err == nil { // Errors are reported elsewhere.
-				sum += strays
-			}
-		}
-		return sum
-	}
-	if r.options.Transport != nil {
-		return // In a simulation, no other goroutine may use the disk.
-	}
-	r.strays = report.FromDisk(count)
-	r.options.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "chronik_stray_partitions",
-		Help: "Renamed directories of unknown partitions, whose names end in -stray.",
-	}, func() float64 { return float64(r.strays()) }))
 }
 
 // restartGrace is how long clients are still given the address of a broker that has stopped. In Kafka that
@@ -289,7 +242,7 @@ func (r *resources) env() *request.Env {
 		Transactions: r.child(nameTransactions),
 		Telemetry:    r.child(nameTelemetry),
 		Shares:       r.child(nameShares),
-		Disk:         r.shards,
+		Disk:         r.storage.shards,
 		Settings: request.Settings{
 			RequestTimeout: settings.Limits.RequestTime,
 			ProduceTimeout: settings.Limits.ProduceTime,
@@ -329,7 +282,7 @@ func (r *resources) env() *request.Env {
 // publish updates the readiness and the other state that the HTTP listener reports.
 func (r *resources) publish(notReady error) {
 	state := report.State{NotReady: notReady}
-	if endpoints := r.listeners.endpoints(); len(endpoints) > 0 {
+	if endpoints := r.listeners.advertised(); len(endpoints) > 0 {
 		state.Kafka = net.JoinHostPort(endpoints[0].Host, strconv.Itoa(int(endpoints[0].Port)))
 	}
 	if r.shared != nil {
@@ -346,7 +299,7 @@ func (r *resources) export(c *kit.Context) {
 	if r.options.Metrics == nil {
 		return
 	}
-	end, err := export(r.options.registry, r.options.Metrics, r.options.Config.NodeID)
+	end, err := export(r.options.registry, r.options.Metrics, r.self)
 	if err != nil {
 		c.Log().Error().Err(err).Msg("cannot register this node's metrics with the given registry")
 	}
@@ -361,8 +314,8 @@ func (r *resources) release() {
 		r.unexport()
 		r.unexport = nil
 	}
-	if r.handles != nil {
-		r.handles.Handles.Settle()
+	if r.storage.handles != nil {
+		r.storage.handles.Settle()
 	}
 	r.security.close()
 	r.security = nil
@@ -372,29 +325,8 @@ func (r *resources) release() {
 	}
 }
 
-func (r *resources) deferUnlock(unlock func()) {
-	for {
-		before, all := r.unlocks.Load(), []func(){unlock}
-		if before != nil {
-			all = slices.Concat(*before, all) // The data directory stops last, and may remove its shards.
-		}
-		if r.unlocks.CompareAndSwap(before, &all) {
-			return
-		}
-	}
-}
-
-// unlockStorage lets another node open the directories. All children must have ended. It is idempotent.
-func (r *resources) unlockStorage() {
-	if unlocks := r.unlocks.Swap(nil); unlocks != nil {
-		for _, unlock := range *unlocks {
-			unlock()
-		}
-	}
-}
-
 // close frees what the children have used until their end.
 func (r *resources) close() {
-	r.unlockStorage()
+	r.storage.unlock()
 	r.remote.close()
 }

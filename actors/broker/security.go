@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
@@ -19,13 +17,18 @@ import (
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/internal/capacity"
+	"github.com/chronik-go/chronik/actors/ops/registry/access"
 )
 
 // security holds the node's TLS and SASL state. It is created before any client connects, and survives
-// restarts of the listeners.
+// restarts of the listeners. All listeners look credentials up in the same way, and share one limit of CPU.
 type security struct {
+	options *Options
+	view    *clusterView
+	now     func() time.Time
+
 	certMonitors []*certs.Monitor
 	metrics      *certs.Metrics
 	oauth        *login.OAuth      // nil without a token issuer
@@ -34,42 +37,47 @@ type security struct {
 	peer         *tls.Config       // of the links between nodes; nil: they are not encrypted
 	sockets      *listener.Sockets // counts the connections of all listeners
 
+	issuerProblems  func() []string // nil without a token issuer
 	listenerUsers   login.ListenerUsers
 	adminAccess     admin.Access
 	consoleRegistry console.Registry
 }
 
-func newSecurity(registry prometheus.Registerer, account *capacity.Account) *security {
+func newSecurity(options *Options, view *clusterView, now func() time.Time, b *budgets) *security {
 	return &security{
-		metrics: certs.NewMetrics(registry), authQueue: login.NewQueue(), sockets: listener.NewSockets(account),
+		options: options, view: view, now: now, metrics: certs.NewMetrics(options.registry),
+		authQueue: login.NewQueue(), sockets: listener.NewSockets(b.account),
 	}
 }
 
 // secure sets up TLS and SASL for all listeners. Its errors are worded for operators.
-func (r *resources) secure() error {
-	settings := &r.options.Config
+func (s *security) secure(listeners []*kafkaListener) error {
+	settings := &s.options.Config
 	for _, l := range settings.Listeners {
 		passwords, _ := l.Passwords() // Complete has checked them.
-		if err := r.security.listenerUsers.Add(l.Name, passwords); err != nil {
+		if err := s.listenerUsers.Add(l.Name, passwords); err != nil {
 			return fmt.Errorf("listener %s: users: %w", l.Name, err)
 		}
 	}
-	if err := r.openOAuth(); err != nil {
+	if err := s.openOAuth(); err != nil {
 		return err
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
-		reloader, err := r.watchCertificate(tlsfiles.Admin(settings))
+		reloader, err := s.watchCertificate(tlsfiles.Admin(settings))
 		if err != nil {
 			return fmt.Errorf("[admin.tls]: %w", err)
 		}
-		r.security.http = reloader.Server()
+		s.http = reloader.Server()
 	}
-	if err := r.openConsoleRegistry(); err != nil {
-		return err
+	if external := settings.Admin.Registry; external.URL != "" {
+		var err error
+		if s.consoleRegistry, err = console.OpenExternalRegistry(external); err != nil {
+			return err
+		}
 	}
-	r.monitorCAFiles()
-	for _, l := range r.listeners {
-		if err := r.secureListener(l); err != nil {
+	s.monitorCAFiles()
+	for _, l := range listeners {
+		if err := s.secureListener(l); err != nil {
 			return fmt.Errorf("listener %s: %w", l.settings.Name, err)
 		}
 	}
@@ -77,11 +85,11 @@ func (r *resources) secure() error {
 }
 
 // secureListener loads the certificate and creates the SASL authenticator of a listener, if it has them.
-func (r *resources) secureListener(l *kafkaListener) error {
+func (s *security) secureListener(l *kafkaListener) error {
 	l.conn = conn.ListenerConfig{Name: l.settings.Name}
 	if l.settings.Encrypted() {
 		t := &l.settings.TLS
-		reloader, err := r.watchCertificate(tlsfiles.Listener(&l.settings))
+		reloader, err := s.watchCertificate(tlsfiles.Listener(&l.settings))
 		if err != nil {
 			return err
 		}
@@ -95,36 +103,36 @@ func (r *resources) secureListener(l *kafkaListener) error {
 		}
 	}
 	if len(l.settings.SASL) > 0 {
-		l.conn.Authenticator = r.newAuthenticator(l.settings.Name, l.settings.SASL)
+		l.conn.Authenticator = s.newAuthenticator(l.settings.Name, l.settings.SASL)
 	}
 	return nil
 }
 
 // newAuthenticator returns a SASL authenticator for the given mechanisms. It looks credentials up in the
 // latest metadata image, and then among the users of a listener.
-func (r *resources) newAuthenticator(listenerName string, mechanisms []string) *login.Authenticator {
+func (s *security) newAuthenticator(listenerName string, mechanisms []string) *login.Authenticator {
 	return login.New(login.Options{
 		Mechanisms: mechanisms,
 		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
-			return r.security.listenerUsers.Find(r.current.Image().Users(), listenerName, user, m)
+			return s.listenerUsers.Find(s.view.current.Image().Users(), listenerName, user, m)
 		},
-		Token:  r.token,
-		OAuth:  r.security.oauth,
-		Secret: func() []byte { return r.current.Image().Secret() },
-		Queue:  r.security.authQueue,
+		Token:  s.token,
+		OAuth:  s.oauth,
+		Secret: func() []byte { return s.view.current.Image().Secret() },
+		Queue:  s.authQueue,
 
-		CurrentReauthenticate: r.maxSession,
+		CurrentReauthenticate: s.maxSession,
 	})
 }
 
 // maxSession returns the longest time for which a login counts, or 0 if that is unlimited.
-func (r *resources) maxSession() time.Duration {
-	return max(r.policy.Config().Access.Reauthenticate, 0)
+func (s *security) maxSession() time.Duration {
+	return max(s.view.policy.Config().Access.Reauthenticate, 0)
 }
 
 // token finds a delegation token that is valid now.
-func (r *resources) token(id string, m users.Mechanism) (login.Token, bool) {
-	t, valid := r.current.Image().Tokens().Valid(id, r.options.Config.Access.TokenSecret, r.system.Now())
+func (s *security) token(id string, m users.Mechanism) (login.Token, bool) {
+	t, valid := s.view.current.Image().Tokens().Valid(id, s.options.Config.Access.TokenSecret, s.now())
 	return login.Token{
 		Owner: t.Owner, Groups: acl.NewGroups(t.Groups...), Credential: t.Credentials[m],
 		Until: time.UnixMilli(t.Expires),
@@ -168,10 +176,10 @@ func firstUser(access *config.Access) (users.Account, error) {
 
 // warnOfFirstUser warns if access.first_user names a user that does not exist. The setting has no effect
 // after cluster bootstrap, and operators would otherwise suspect the password.
-func (r *resources) warnOfFirstUser(c *kit.Context) {
-	name, _ := r.options.Config.Access.First()
+func (s *security) warnOfFirstUser(c *kit.Context) {
+	name, _ := s.options.Config.Access.First()
 	for _, m := range users.Mechanisms() {
-		if _, exists := r.current.Image().Users().Find(name, m); exists || name == "" {
+		if _, exists := s.view.current.Image().Users().Find(name, m); exists || name == "" {
 			return
 		}
 	}
@@ -191,37 +199,37 @@ func listOf(text string) []string {
 }
 
 // watchCertificate loads the certificate of a listener, and reloads it on every change until the node stops.
-func (r *resources) watchCertificate(endpoint tlsfiles.Endpoint) (*certs.Reloader, error) {
-	endpoint.Options.Log, endpoint.Options.Metrics = r.options.Log, r.security.metrics
+func (s *security) watchCertificate(endpoint tlsfiles.Endpoint) (*certs.Reloader, error) {
+	endpoint.Options.Log, endpoint.Options.Metrics = s.options.Log, s.metrics
 	reloader, err := certs.Open(endpoint.Files, endpoint.Options)
 	if err == nil {
-		r.security.certMonitors = append(r.security.certMonitors, reloader.Monitor)
+		s.certMonitors = append(s.certMonitors, reloader.Monitor)
 	}
 	return reloader, err
 }
 
 // monitorCAFiles watches the expiry of the CAs with which the node verifies servers. Whether an unusable file
 // stops the node is decided by the part that needs the file.
-func (r *resources) monitorCAFiles() {
-	for _, file := range tlsfiles.CAFiles(&r.options.Config) {
-		options := certs.Options{Listener: file.Setting, Log: r.options.Log, Metrics: r.security.metrics}
+func (s *security) monitorCAFiles() {
+	for _, file := range tlsfiles.CAFiles(&s.options.Config) {
+		options := certs.Options{Listener: file.Setting, Log: s.options.Log, Metrics: s.metrics}
 		monitor, err := certs.MonitorCAs(file.Path, options)
 		if err != nil {
-			r.options.Log.Warn().Err(err).Str("setting", file.Setting).Msg("the expiry of a CA file is not watched")
+			s.options.Log.Warn().Err(err).Str("setting", file.Setting).Msg("the expiry of a CA file is not watched")
 			continue
 		}
-		r.security.certMonitors = append(r.security.certMonitors, monitor)
+		s.certMonitors = append(s.certMonitors, monitor)
 	}
 }
 
 // openOAuth begins to follow the keys of all token issuers, for the listeners, the admin routes and the
-// console. Without an issuer, r.security.oauth stays nil.
-func (r *resources) openOAuth() error {
-	settings := &r.options.Config
+// console. Without an issuer, s.oauth stays nil.
+func (s *security) openOAuth() error {
+	settings, cluster := &s.options.Config, s.view.policy
 	var issuers []login.OAuthOptions
 	for _, o := range settings.TokenIssuers() {
-		options := r.issuerOptions(o)
-		options.Current = func() login.OAuthOptions { return r.issuerOptions(r.policy.State().Issuer(o.Issuer)) }
+		options := s.issuerOptions(o)
+		options.Current = func() login.OAuthOptions { return s.issuerOptions(cluster.State().Issuer(o.Issuer)) }
 		issuers = append(issuers, options)
 	}
 	if len(issuers) == 0 {
@@ -233,24 +241,104 @@ func (r *resources) openOAuth() error {
 		if settings.NeedsTokenIssuers() {
 			return fmt.Errorf("token %w", err)
 		}
-		r.options.Log.Warn().Err(err).Msg("[oauth] cannot be used, so all tokens are refused")
+		s.options.Log.Warn().Err(err).Msg("[oauth] cannot be used, so all tokens are refused")
 		problems = func() []string { return []string{"all tokens are refused: " + err.Error()} }
 	}
-	r.security.oauth = oauth
-	r.report.IssuerProblems = problems
+	s.oauth = oauth
+	s.issuerProblems = problems
 	return nil
 }
 
-func (r *resources) issuerOptions(o config.OAuth) login.OAuthOptions {
+func (s *security) issuerOptions(o config.OAuth) login.OAuthOptions {
 	return login.OAuthOptions{
 		Keys: o.JWKS, CA: o.CA, Issuer: o.Issuer, Refresh: o.Refresh, ClockSkew: o.ClockSkew,
 		Audience: listOf(o.Audience), AllowNoAudience: o.AllowNoAudience, Scope: listOf(o.Scope),
 		SubjectClaim: o.SubjectClaim, ScopeClaim: o.ScopeClaim, GroupsClaim: o.GroupsClaim,
 		RequiredClaims: listOf(o.RequiredClaims), UserPrefix: o.UserPrefix, GroupPrefix: o.GroupPrefix,
 		SSO: login.SSOOptions{
-			Name: o.Name, ClientID: o.ClientID, ClientSecret: o.ClientSecret, MaxSession: r.maxSession(),
+			Name: o.Name, ClientID: o.ClientID, ClientSecret: o.ClientSecret, MaxSession: s.maxSession(),
 			Scopes: strings.Fields(strings.ReplaceAll(o.ClientScopes, ",", " ")),
 		},
-		Log: r.options.Log,
+		Log: s.options.Log,
+	}
+}
+
+// prepareAdminAccess decides which credentials the HTTP listener accepts. isNew says that the data directory
+// belongs to no cluster yet, so that no image has the first user.
+func (s *security) prepareAdminAccess(common admin.Access, inCluster, isNew bool) error {
+	settings, access := &s.options.Config, &s.adminAccess
+	if settings.Bind.Metrics == config.Off {
+		return nil
+	}
+	names, err := certs.ParsePrincipalRules(settings.Admin.TLS.Names)
+	if err != nil {
+		return fmt.Errorf("admin.tls.names: %w", err)
+	}
+	logins := s.httpLogins()
+	*access = common
+	access.Update = func(access *admin.Access) {
+		state := s.view.policy.State()
+		current := &state.Config.Admin
+		access.Closed, access.Unknown = state.Closed(policy.AdminPort), state.Unknown && inCluster
+		// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
+		// a scraper's. The operator has to ask for that.
+		access.DeniesByDefault, access.PublicMetrics = deniesByDefault(&state.Config), current.PublicMetrics
+		if current.TLS.Names != "" || access.DeniesByDefault {
+			access.Certificate = names.Principal
+		}
+		if access.Logins = logins(state); access.Logins != nil {
+			access.RequireLogin, access.RequireTLS = current.RequireLogin, current.RequireTLS
+		}
+	}
+	if !isNew || settings.Access.FirstUser == "" {
+		return nil
+	}
+	first, err := firstUser(&settings.Access)
+	access.FirstUser = login.New(login.Options{
+		Mechanisms: []string{login.Plain}, Queue: s.authQueue,
+		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
+			return first.Credentials[m], user == first.Name
+		},
+	})
+	return err
+}
+
+// newRegistryAccess decides which credentials the schema registry accepts. It requires a login if any Kafka
+// listener does, because a listener without one is usually bound to a private address.
+func (s *security) newRegistryAccess(common admin.Access) (*access.Control, error) {
+	settings := &s.options.Config
+	names, err := certs.ParsePrincipalRules(settings.Registry.TLS.Names)
+	if err != nil {
+		return nil, fmt.Errorf("registry.tls.names: %w", err)
+	}
+	logins := s.httpLogins()
+	common.Certificate = names.Principal
+	common.Update = func(access *admin.Access) {
+		state := s.view.policy.State()
+		// A certificate is no login if a header names a proxy. Its holder must not become anonymous that way.
+		needsCertificate := state.HasLogins() && state.Config.Registry.TLS.Clients == config.CertificatesRequired
+		access.Logins, access.Closed = logins(state), state.Closed(policy.RegistryPort)
+		access.RequireLogin = needsCertificate || state.RequiresLogin()
+	}
+	return access.New(common), nil
+}
+
+func deniesByDefault(settings *config.Config) bool {
+	return settings.Access.ACLs && !settings.Access.OpenUnruled
+}
+
+// httpLogins returns a function that chooses the authenticator for the passwords and tokens of an HTTP
+// listener. Its result is nil while logins are off.
+func (s *security) httpLogins() func(*policy.State) *login.Authenticator {
+	passwords := s.newAuthenticator(login.AnyListener, []string{login.Plain})
+	withTokens := s.newAuthenticator(login.AnyListener, []string{login.Plain, login.OAuthBearer})
+	return func(state *policy.State) *login.Authenticator {
+		switch {
+		case !state.HasLogins():
+			return nil
+		case state.Config.NeedsTokenIssuers() || deniesByDefault(&state.Config):
+			return withTokens
+		}
+		return passwords // An [oauth] table that nothing uses must not make every token an administrator's.
 	}
 }

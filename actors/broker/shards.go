@@ -3,10 +3,14 @@ package broker
 import (
 	"fmt"
 	"maps"
+	"slices"
+	"sync/atomic"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/partition/disks"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -15,72 +19,74 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// onStorageOpened opens the further shards, if the node has any.
-func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
-	if a.phase != opening {
-		return // The node was stopped meanwhile.
-	}
-	r, settings := a.node, &a.node.options.Config
-	layout, err := shard.NewLayout(m.Dir, settings.Disks()[1:], r.shardsPerDisk())
-	if r.storage, r.layout = m.Shard, layout; r.options.Transport != nil {
-		layout.Inline()
-	}
-	switch {
-	case err != nil:
-		a.onFatal(c, err)
-	case layout.Single():
-		a.onShardsOpened(c, disks.Opened{Shards: shard.Single(m.Shard)})
-	default:
-		a.start(c, afterDataDirectory)
-	}
+// nodeStorage is the data directory of a node, its further shards, and what their replicas share. The fields
+// are filled in their order while the node opens, and do not change once replicas run.
+type nodeStorage struct {
+	perDisk int                      // see shardsPerDisk
+	unlocks atomic.Pointer[[]func()] // see storage.Config.DeferUnlock
+
+	home       *shard.Shard
+	layout     *shard.Layout
+	shards     *shard.Set
+	further    [][]*shard.Shard // see furtherDisks
+	partitions map[*shard.Shard]*partition.Options
+	handles    *partitionlog.HandleCache // of the data directory's disk
+	strays     func() int                // nil in a simulation
 }
 
-func (r *resources) disksSpec() kit.Spec {
-	config := r.storageConfig()
-	config.WALDir, config.ShardsPerDisk = "", r.layout.PerDisk()
-	return disks.Spec(disks.Options{
-		Home: r.storage, Layout: r.layout, Opened: r.events, Raft: r.child(nameRaft), Log: r.options.Log,
-		Storage: func(shard.Site) storage.Config { return config },
-	})
+// shardsPerDisk asks the machine once, so that all shards have the same budgets.
+func (d *nodeStorage) shardsPerDisk(options *Options) int {
+	if d.perDisk == 0 {
+		d.perDisk = options.Machine.shardsPerDisk(&options.Config, options.FS)
+	}
+	return d.perDisk
+}
+
+// setHome records the shard of the data directory, and finds out which further shards the node has.
+func (d *nodeStorage) setHome(m storage.Opened, options *Options) (err error) {
+	d.home = m.Shard
+	d.layout, err = shard.NewLayout(m.Dir, options.Config.Disks()[1:], d.shardsPerDisk(options))
+	if options.Transport != nil {
+		d.layout.Inline()
+	}
+	return err
 }
 
 // janitors returns the address that passes a janitor.CheckpointNow on to all shards.
-func (r *resources) janitors() kit.Address {
-	if r.layout.Single() {
-		return r.storage.Janitor
+func (d *nodeStorage) janitors(root kit.Address) kit.Address {
+	if d.layout.Single() {
+		return d.home.Janitor
 	}
-	return r.child(nameDisks)
+	return root.Child(nameDisks)
 }
 
-// prepareShards creates the options of the replicas on each shard. Each disk gets a share of the cache.
-func (r *resources) prepareShards(handles *partitionlog.HandleCache) error {
-	r.partitions, r.further = map[*shard.Shard]*partition.Options{}, furtherDisks(r.shards)
-	caches := map[*shard.Condition]*partitionlog.HandleCache{nil: handles}
-	for i, cache := range handles.Split(len(r.further)) {
-		caches[r.further[i][0].Condition] = cache
+// prepare creates the options of the replicas on each shard from those that all shards have in common. Each
+// disk gets a share of the cache of handles.
+func (d *nodeStorage) prepare(common partition.Options) error {
+	d.partitions, d.further = map[*shard.Shard]*partition.Options{}, furtherDisks(d.shards)
+	caches := map[*shard.Condition]*partitionlog.HandleCache{nil: common.Handles}
+	for i, cache := range common.Handles.Split(len(d.further)) {
+		caches[d.further[i][0].Condition] = cache
 	}
-	for _, s := range r.shards.All() {
+	for _, s := range d.shards.All() {
 		if err := prepareTopics(s); err != nil && s.Condition == nil {
 			return err
 		} else if err != nil {
 			s.Fail(err)
 		}
-		r.partitions[s] = &partition.Options{
-			FS: s.FS, Shard: s, LogDir: s.Topics(), Shared: s.Shared, Handles: caches[s.Condition],
-			Scarce: s.Space.Scarce, RefusesBatch: s.Space.RefusesBatch, Fits: s.Space.Fits,
-			Raft: r.child(nameRaft), ReportLoss: r.report.ReportLostReplica, Log: r.options.Log,
-			Mirrors: r.child(nameMirrors), Account: r.account,
-			Deleted: func(id [16]byte) bool { return r.current.Deleted(id) },
+		o := common
+		o.FS, o.Shard, o.LogDir, o.Shared, o.Handles = s.FS, s, s.Topics(), s.Shared, caches[s.Condition]
+		o.Scarce, o.RefusesBatch, o.Fits = s.Space.Scarce, s.Space.RefusesBatch, s.Space.Fits
+		d.partitions[s] = &o
+	}
+	for _, s := range d.shards.Unopened() { // Its replicas never run, and its file system only returns errors.
+		d.partitions[s] = &partition.Options{
+			FS: s.Condition.FS(common.FS, shard.Replicas), Shard: s, LogDir: s.Topics(),
+			Raft: common.Raft, Log: common.Log,
 		}
 	}
-	for _, s := range r.shards.Unopened() { // Its replicas never run, and its file system only returns errors.
-		r.partitions[s] = &partition.Options{
-			FS: s.Condition.FS(r.options.FS, shard.Replicas), Shard: s, LogDir: s.Topics(),
-			Raft: r.child(nameRaft), Log: r.options.Log,
-		}
-	}
-	r.handles = r.partitions[r.storage]
-	r.layout.SetLimit(0) // The health monitor takes over.
+	d.handles = common.Handles
+	d.layout.SetLimit(0) // The health monitor takes over.
 	return nil
 }
 
@@ -108,12 +114,50 @@ func furtherDisks(shards *shard.Set) (disks [][]*shard.Shard) {
 }
 
 // damaged implements raftactor.Config.Damaged.
-func (r *resources) damaged() map[wal.GroupID]raftactor.Damage {
+func (d *nodeStorage) damaged() map[wal.GroupID]raftactor.Damage {
 	all := map[wal.GroupID]raftactor.Damage{}
-	for _, s := range r.shards.All() {
+	for _, s := range d.shards.All() {
 		if s.Offline() == nil {
-			maps.Copy(all, r.partitions[s].Damaged())
+			maps.Copy(all, d.partitions[s].Damaged())
 		}
 	}
 	return all
+}
+
+// countStrays counts the renamed directories of unknown partitions. They are counted on request, since
+// operators remove them.
+func (d *nodeStorage) countStrays(registry prometheus.Registerer) {
+	d.strays = report.FromDisk(func() (sum int) {
+		for _, s := range d.shards.Working() {
+			if strays, err := partitionlog.Strays(s.FS, s.Topics()); err == nil { // Errors are reported elsewhere.
+				sum += strays
+			}
+		}
+		return sum
+	})
+	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "chronik_stray_partitions",
+		Help: "Renamed directories of unknown partitions, whose names end in -stray.",
+	}, func() float64 { return float64(d.strays()) }))
+}
+
+func (d *nodeStorage) deferUnlock(unlock func()) {
+	for {
+		before, all := d.unlocks.Load(), []func(){unlock}
+		if before != nil {
+			all = slices.Concat(*before, all) // The data directory stops last, and may remove its shards.
+		}
+		if d.unlocks.CompareAndSwap(before, &all) {
+			return
+		}
+	}
+}
+
+// unlock lets another node open the directories. All children must have ended. It is idempotent.
+func (d *nodeStorage) unlock() {
+	if unlocks := d.unlocks.Swap(nil); unlocks != nil {
+		for _, unlock := range *unlocks {
+			unlock()
+		}
+	}
 }

@@ -19,10 +19,12 @@ import (
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/actors/ops/exporter"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
+	"github.com/chronik-go/chronik/actors/partition/disks"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api"
@@ -36,6 +38,7 @@ import (
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/scrubber"
 	"github.com/chronik-go/chronik/storage/scrubio"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -48,7 +51,7 @@ func (r *resources) storageConfig() storage.Config {
 	settings := r.options.Config
 	return storage.Config{
 		FS: r.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
-		DeferUnlock:     r.deferUnlock,
+		DeferUnlock:     r.storage.deferUnlock,
 		WALFileBytes:    int64(settings.Storage.WALFileBytes),
 		WALFilesGrow:    r.options.walFilesGrow,
 		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
@@ -57,7 +60,7 @@ func (r *resources) storageConfig() storage.Config {
 		SortRate:        int64(settings.Storage.SortRate),
 		MemoryBytes:     int64(r.options.Machine.Memory),
 		Disks:           len(settings.Disks()),
-		ShardsPerDisk:   r.shardsPerDisk(),
+		ShardsPerDisk:   r.storage.shardsPerDisk(&r.options),
 		MayRejoin:       settings.Enabled,
 		Salvaged:        group.Salvaged,
 		Scrub:           r.scrubSettings(),
@@ -68,6 +71,15 @@ func (r *resources) storageConfig() storage.Config {
 		Opened:          r.events,
 		Log:             r.options.Log,
 	}
+}
+
+func (r *resources) disksSpec() kit.Spec {
+	config := r.storageConfig()
+	config.WALDir, config.ShardsPerDisk = "", r.storage.layout.PerDisk()
+	return disks.Spec(disks.Options{
+		Home: r.storage.home, Layout: r.storage.layout, Opened: r.events, Raft: r.child(nameRaft),
+		Storage: func(shard.Site) storage.Config { return config }, Log: r.options.Log,
+	})
 }
 
 func (r *resources) scrubSettings() scrubber.Settings {
@@ -83,13 +95,13 @@ func (r *resources) scrubSettings() scrubber.Settings {
 func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 	current := r.current
 	return raftactor.HostSpec(raftactor.Config{
-		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log, Health: r.health,
+		WAL: r.storage.home.WAL, Janitor: r.storage.home.Janitor, Log: r.options.Log, Health: r.health,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
-		Network: r.network(services), Lost: r.lost, TailBytes: r.memory.tails,
-		Damaged: r.damaged, Recopies: &r.report.Recopies,
+		Network: r.network(services), Lost: r.lost, TailBytes: r.budgets.memory.tails,
+		Damaged: r.storage.damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
 		Salvaged: func(id wal.GroupID) bool {
-			isUnsure := r.shards.Salvaged() || r.peers != nil && metadata.MayHaveGoneBack(current.Image())
+			isUnsure := r.storage.shards.Salvaged() || r.peers != nil && metadata.MayHaveGoneBack(current.Image())
 			return isUnsure && !metadata.IsNewGroup(current, id)
 		},
 		Skip: r.skipEntry, ReportSkip: r.report.ReportSkip,
@@ -98,31 +110,31 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 
 func (r *resources) metadataSpec() (kit.Spec, error) {
 	settings := r.options.Config
-	id, err := image.ParseTopicID(r.storage.Dir.ID()) // directory ids have the same form
+	id, err := image.ParseTopicID(r.storage.home.Dir.ID()) // directory ids have the same form
 	if err != nil {
 		return kit.Spec{}, fmt.Errorf("id of the data directory: %w", err)
 	}
 	options := metadata.Options{
 		NodeID:    settings.NodeID,
 		Directory: id,
-		Endpoints: r.endpoints(),
+		Endpoints: r.listeners.endpoints(),
 		Rack:      settings.Rack,
-		ClusterID: r.storage.Dir.ClusterID(),
+		ClusterID: r.storage.home.Dir.ClusterID(),
 		Features:  features.Initial(),
 		Supported: features.Registered(),
 		Static:    staticConfigs(settings),
 		FS:        r.options.FS,
-		Dir:       r.storage.Dir.Path("metadata"),
+		Dir:       r.storage.home.Dir.Path("metadata"),
 		Raft:      r.child(nameRaft),
 		Current:   r.current,
 		Random:    crand.Reader,
 		Log:       r.options.Log,
-		Identity:  r.storage.Dir,
+		Identity:  r.storage.home.Dir,
 
 		AdmitReplicas: r.report.AdmitReplicas,
 		IsOn:          r.isOn,
 	}
-	if r.storage.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
+	if r.storage.home.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
 		if options.First, err = firstUser(&settings.Access); err != nil {
 			return kit.Spec{}, err
 		}
@@ -131,7 +143,7 @@ func (r *resources) metadataSpec() (kit.Spec, error) {
 		options.Peers, options.Self = r.peers, r.peers.Self()
 		options.RaftAddress, options.Join = settings.Advertise.Raft, settings.JoinAddresses()
 		options.Discoverer = &changes.Discoverer{
-			Settings: settings, Peers: r.peers, Dir: r.storage.Dir, Dial: r.options.dial(),
+			Settings: settings, Peers: r.peers, Dir: r.storage.home.Dir, Dial: r.options.dial(),
 		}
 		options.Replicas, options.Health = r.child(namePartitions), r.health
 		for _, peer := range settings.Peers {
@@ -155,7 +167,7 @@ func (r *resources) auditSpec() kit.Spec {
 
 func (r *resources) partitionsSpec() kit.Spec {
 	settings := r.options.Config
-	static, configs, cache := staticConfigs(settings), r.configs(), r.memory.cache
+	static, configs, cache := staticConfigs(settings), r.configs(), r.budgets.memory.cache
 	options := replicamanager.Options{
 		NodeID:     settings.NodeID,
 		Table:      r.table,
@@ -163,9 +175,9 @@ func (r *resources) partitionsSpec() kit.Spec {
 		Metadata:   r.child(nameMetadata),
 		Current:    r.current,
 		Raft:       r.child(nameRaft),
-		Shards:     r.shards,
+		Shards:     r.storage.shards,
 		Moves:      r.report.Moves,
-		Partitions: r.partitions,
+		Partitions: r.storage.partitions,
 		Deleted:    r.current.DeletedGroup,
 		Configure: func(i *image.Image, topic *image.Topic) *partition.Config {
 			layers := kafka.LayersOf(i, settings.NodeID, static, topic)
@@ -178,8 +190,8 @@ func (r *resources) partitionsSpec() kit.Spec {
 			return time.Duration(configs().BrokerInt(kafka.ProducerExpiration)) * time.Millisecond
 		},
 		SpreadAtOnce:    len(settings.Disks()) > 1 || settings.Storage.Shards > 1,
-		EraseAfter:      r.eraseAfter(),
-		FindKeptFolders: r.keptFolderFinder(),
+		EraseAfter:      eraseAfter(&r.options),
+		FindKeptFolders: r.storage.keptFolderFinder(r.report, &r.options),
 		Cleaner: &cleaner.Options{
 			EraseAfterIsDefault: settings.Storage.EraseAfter == 0 || !settings.Names("storage.erase_after"),
 			Pace: func() cleaner.Pace {
@@ -194,7 +206,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 		},
 		Log: r.options.Log,
 	}
-	if id, err := image.ParseTopicID(r.storage.Dir.ID()); err == nil {
+	if id, err := image.ParseTopicID(r.storage.home.Dir.ID()); err == nil {
 		options.Directory = id
 	}
 	if r.peers != nil {
@@ -231,11 +243,11 @@ func (r *resources) brokersSpec() kit.Spec {
 
 func (r *resources) reconcilerSpec() kit.Spec {
 	options := reconciler.Options{
-		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.report.Controller,
+		NodeID: r.self, Image: r.current.Image, Controller: r.report.Controller,
 		Routes: r.routes(), Offline: r.lost.Each, DiskFailed: r.lost.DiskFailed,
 		Table: r.table, Moves: r.report.Moves, Leaders: r.leaders, Latest: &r.report.Plan,
 		Disk: func() placement.Disk {
-			sum, err := r.shards.CapacityNow()
+			sum, err := r.storage.shards.CapacityNow()
 			if err != nil { // the janitor reports the error
 				return placement.Disk{}
 			}
@@ -269,3 +281,11 @@ func (r *resources) localSpec() kit.Spec {
 }
 
 func (r *resources) exporterSpec() kit.Spec { return exporter.Spec(r.table, r.options.Log) }
+
+func (r *resources) eventLogSpec() kit.Spec {
+	return eventlog.Spec(eventlog.Options{
+		Node: r.self, Recorder: r.report.Events, Process: r.eventLog.process, Peers: r.peers,
+		Log: r.options.Log, FS: r.options.FS, Dir: r.storage.home.Dir.Path("events"),
+		LacksSpace: r.storage.home.Space.Low,
+	})
+}

@@ -4,6 +4,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/backup"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
@@ -12,6 +14,8 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/remotefetch"
 	"github.com/chronik-go/chronik/actors/partition/tier"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -24,22 +28,29 @@ const cacheDir = "remote-cache"
 // directory as its bucket.
 const ownershipFile = "remote-claim"
 
-// remote is the node's state for tiered storage (KIP-405) and backups.
+// remote is the node's state for tiered storage (KIP-405) and backups. On a node without a bucket, only the
+// first group of fields is set.
 type remote struct {
-	prefix  *archive.Prefix
-	backups *jobs.Store
-	metrics *backup.Metrics
+	options *Options
+	view    *clusterView
+	report  *report.Reporter
 
-	node        *jobs.Node            // see backupNode
+	prefix      *archive.Prefix
+	cache       *partitionlog.PartCache
+	backups     *jobs.Store
+	metrics     *backup.Metrics
+	node        *jobs.Node            // what the actors tier and backup run their jobs on
 	readProblem atomic.Pointer[error] // the last remote fetch error; nil while fetches succeed
 }
 
-// openRemote prepares the bucket and its cache, if remote.url is set. It sends no request, so a node can
-// start while the bucket is unreachable.
-func (r *resources) openRemote() error {
-	settings := &r.options.Config.Remote
+func (r *remote) hasBucket() bool { return r.prefix != nil }
+
+// open prepares the bucket and its cache, if remote.url is set. It sends no request, so a node can start
+// while the bucket is unreachable.
+func (r *remote) open(local *nodeStorage, fetcher kit.Address) error {
+	settings, dir := &r.options.Config.Remote, local.home.Dir
 	if settings.URL == "" {
-		return partitionlog.EmptyPartCache(r.options.FS, r.storage.Dir.Path(cacheDir))
+		return partitionlog.EmptyPartCache(r.options.FS, dir.Path(cacheDir))
 	}
 	opened, err := bucket.Open(bucket.Options{
 		URL: settings.URL, Endpoint: settings.Endpoint, Region: settings.Region, AccessKey: settings.AccessKey,
@@ -50,31 +61,47 @@ func (r *resources) openRemote() error {
 	if err != nil {
 		return err
 	}
-	current, table, fetcher := r.current, r.table, r.child(nameRemoteFetch)
-	r.remote = &remote{prefix: archive.NewPrefix(opened,
-		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
-	r.remote.prefix.RecordOwnershipIn(r.options.FS, r.storage.Dir.Path(ownershipFile))
-	r.remote.prefix.RunAs(r.options.Config.NodeID, kit.Random.Uint64(),
-		func() bool { return current.Controller() >= 0 })
-	r.remote.prefix.OwnedElsewhere(func() bool {
-		return r.policy.State().Policy.OwnsBucket(r.options.Config.NodeID)
-	})
-	r.storage.Scrubber.CheckAlso(r.remote.prefix.ScrubOwnership)
-	r.remote.backups, r.remote.metrics = jobs.NewStore(r.remote.prefix), backup.NewMetrics(r.options.registry)
+	view := r.view
+	r.prefix = archive.NewPrefix(opened, func() string { return view.current.Image().ClusterID() },
+		func() bool { return hasRemoteSegments(view.table) })
+	r.prefix.RecordOwnershipIn(r.options.FS, dir.Path(ownershipFile))
+	r.prefix.RunAs(view.self, kit.Random.Uint64(), func() bool { return view.current.Controller() >= 0 })
+	r.prefix.OwnedElsewhere(func() bool { return view.policy.State().Policy.OwnsBucket(view.self) })
+	local.home.Scrubber.CheckAlso(r.prefix.ScrubOwnership)
+	r.backups, r.metrics = jobs.NewStore(r.prefix), backup.NewMetrics(r.options.registry)
 	r.report.Backup.Store(new(backup.Health))
-	r.handles.Cache, err = partitionlog.OpenPartCache(r.options.FS, r.storage.Dir.Path(cacheDir),
-		int64(settings.CacheBytes), kit.Random.Uint32(), r.handles.Handles,
-		func(fetch *partitionlog.RemoteFetch) { fetcher.Tell(fetch) })
-	for _, options := range r.partitions {
-		options.Cache = r.handles.Cache
+	r.cache, err = partitionlog.OpenPartCache(r.options.FS, dir.Path(cacheDir), int64(settings.CacheBytes),
+		kit.Random.Uint32(), local.handles, func(fetch *partitionlog.RemoteFetch) { fetcher.Tell(fetch) })
+	for _, options := range local.partitions {
+		options.Cache = r.cache
 	}
 	return err
 }
 
+// prepareJobs needs a bucket. peers is nil on a standalone node.
+func (r *remote) prepareJobs(env *request.Env, peers *link.Peers) {
+	r.node = &jobs.Node{
+		Env: env, Store: r.backups, Chunks: chunks.NewLeader(env, r.prefix), Policy: r.view.policy,
+		Topics:    func() string { return r.settings().BackupTopics },
+		Grace:     func() time.Duration { return r.settings().Grace },
+		FirstUser: r.options.Config.Access.First,
+		Retention: func() manifest.Retention {
+			settings := r.settings()
+			return manifest.Retention{KeepLast: int(settings.BackupKeepLast), Age: settings.BackupRetention}
+		},
+	}
+	if peers != nil {
+		r.node.Link = peers.Link
+	}
+}
+
+// settings returns the settings that the cluster applies now.
+func (r *remote) settings() *config.Remote { return &r.view.policy.Config().Remote }
+
 // close closes the connections to the bucket after the children have stopped. They would otherwise leak in a
-// program that embeds the node. The receiver may be nil.
+// program that embeds the node.
 func (r *remote) close() {
-	if r != nil {
+	if r.hasBucket() {
 		r.prefix.Bucket().Rest()
 	}
 }
@@ -90,63 +117,39 @@ func hasRemoteSegments(table *partition.Table) (has bool) {
 	return has
 }
 
-func (r *resources) remoteFetchSpec() kit.Spec {
+func (r *remote) fetchSpec() kit.Spec {
 	return remotefetch.Spec(remotefetch.Options{
-		Table:  r.table,
-		Prefix: r.remote.prefix, Cache: r.handles.Cache, Metrics: r.options.registry, Log: r.options.Log,
-		Problem: &r.remote.readProblem, EraseAfter: r.eraseAfter(),
+		Table: r.view.table, Prefix: r.prefix, Cache: r.cache, Metrics: r.options.registry, Log: r.options.Log,
+		Problem: &r.readProblem, EraseAfter: eraseAfter(r.options),
 	})
 }
 
-func (r *resources) tierSpec() kit.Spec {
-	settings, current, backups := &r.options.Config, r.current, r.remote.backups
+func (r *remote) tierSpec() kit.Spec {
 	return tier.Spec(tier.Options{
-		Prefix: r.remote.prefix, Table: r.table, Image: current.Image,
-		IsController: func() bool { return current.Controller() == settings.NodeID },
-		Baseline:     backups.Baseline, BeforeUpload: r.backupNode().SaveSchemas,
-		Kept:    r.backupNode().KeptSegments,
-		Lag:     func() time.Duration { return r.policy.Config().Remote.Lag },
-		Grace:   func() time.Duration { return r.policy.Config().Remote.Grace },
+		Prefix: r.prefix, Table: r.view.table, Image: r.view.current.Image,
+		IsController: func() bool { return r.view.current.Controller() == r.view.self },
+		Baseline:     r.backups.Baseline, BeforeUpload: r.node.SaveSchemas, Kept: r.node.KeptSegments,
+		Lag: func() time.Duration { return r.settings().Lag }, Grace: r.node.Grace,
 		Problem: &r.report.UploadProblem, Metrics: r.options.registry, Log: r.options.Log,
 	})
 }
 
-// backupNode returns what the actors tier and backup run their jobs on.
-func (r *resources) backupNode() *jobs.Node {
-	if r.remote.node == nil {
-		r.remote.node = &jobs.Node{
-			Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.shared.Env, r.remote.prefix),
-			Topics: func() string { return r.policy.Config().Remote.BackupTopics }, Policy: r.policy,
-			Grace:     func() time.Duration { return r.policy.Config().Remote.Grace },
-			FirstUser: r.options.Config.Access.First,
-			Retention: func() manifest.Retention {
-				settings := &r.policy.Config().Remote
-				return manifest.Retention{KeepLast: int(settings.BackupKeepLast), Age: settings.BackupRetention}
-			},
-		}
-		if r.peers != nil {
-			r.remote.node.Link = r.peers.Link
-		}
-	}
-	return r.remote.node
-}
-
-func (r *resources) backupSpec() kit.Spec {
+func (r *remote) backupSpec() kit.Spec {
 	return backup.Spec(backup.Options{
-		Interval: func() time.Duration { return r.policy.Config().Remote.BackupInterval },
+		Interval: func() time.Duration { return r.settings().BackupInterval },
 		Verification: func() (time.Duration, int64) {
-			settings := &r.policy.Config().Remote
+			settings := r.settings()
 			return settings.VerifyInterval, int64(settings.VerifyBytes)
 		},
-		Node: r.backupNode(), Metrics: r.remote.metrics, Log: r.options.Log,
-		UploadProblem: &r.report.UploadProblem, ReadProblem: &r.remote.readProblem, Health: &r.report.Backup,
+		Node: r.node, Metrics: r.metrics, Log: r.options.Log,
+		UploadProblem: &r.report.UploadProblem, ReadProblem: &r.readProblem, Health: &r.report.Backup,
 	})
 }
 
 // backupService returns the address that handles the backup RPCs of other nodes.
 func (r *resources) backupService() kit.Address {
 	if r.options.Config.Remote.URL == "" {
-		return backup.WithoutBucket(r.report.Node, r.report.NoteBucketElsewhere)
+		return backup.WithoutBucket(r.self, r.report.NoteBucketElsewhere)
 	}
 	return r.child(nameBackup)
 }
