@@ -31,14 +31,8 @@ import (
 	"github.com/chronik-go/chronik/storage/shard"
 )
 
-const (
-	// forceStopTimeout bounds the teardown of a node that failed to start or to shut down in time.
-	forceStopTimeout = 5 * time.Second
-	// electionTime bounds how long startup waits for the partitions to elect leaders.
-	electionTime = 5 * time.Second
-	// maxNamed bounds how many leaderless partitions a warning lists.
-	maxNamed = 10
-)
+// forceStopTimeout bounds the teardown of a node that failed to start or to shut down in time.
+const forceStopTimeout = 5 * time.Second
 
 var (
 	// errStopping is the reply to Await during shutdown.
@@ -61,62 +55,53 @@ func (e notServing) Unwrap() error { return kit.ErrStopped }
 // Actor is the root of a node's supervision tree. Start, Props and Spec create it. The package comment lists
 // its children and messages.
 type Actor struct {
-	callers
-	node     *resources
-	attempts *attempts // nil unless the node is one of Props
-	children children
-	phase    phase
-	err      error
-	raftDown bool // the Raft host has failed and has not terminated yet
+	phase phase
+	err   error // why the node has failed
+	node  *resources
+	inbox *resync.Inbox[any] // behind resources.events
 
-	caughtUp  bool // the image has everything committed before this start
-	settled   bool // the node applies the policy of its cluster
-	electing  bool // startup has begun to wait for partition leaders
-	elected   bool // that wait has ended
-	resynced  bool // the requests of the startup are no longer repeated
-	recovered bool // nothing is left to do after a damaged WAL
-	creation  topicCreation
+	children    children
+	startup     startup
+	shutdown    controlledShutdown
+	maintenance restartMaintenance
+	recovery    dataRecovery
 
-	inbox            *resync.Inbox[any] // behind resources.events
-	electionDeadline kit.Reminder
-	readinessCheck   kit.Reminder
-
-	stopAsked         bool // by Stop, or by the host
-	stopping          *Stop
-	draining          bool     // controlled shutdown has not reached its last step
-	undrained         children // those that have not replied to listener.Drain
-	checksMaintenance bool     // a checkMaintenance is scheduled
-}
-
-// callers are those that depend on the node. They outlive a failed attempt to start.
-type callers struct {
-	waiting     []Await
-	dialing     []describeEndpoint // wait for the end of the startup
-	stopWaiters []kit.Address      // callers of any further Stop
+	// These outlive a failed attempt to start.
+	attempts    *attempts // nil unless the node is one of Props
+	callers     callers
 	application clientActors
-	subscribers []Subscribe
-	notified    bool // the subscribers have been sent Stopped
 }
 
-// phase is the lifecycle state of the node.
+// phase is the lifecycle state of the node. A controlled shutdown leads from every phase before stopping to
+// stopping, and a fatal error leads to failed, or to abandoning if a node of Props can repeat its start.
 //
-//	pausing     the backoff before an attempt     → opening
-//	opening     storage opens                     → joining, failed
-//	joining     groups start, the broker registers → serving, failed
-//	serving     requests are served               → stopping, failed
-//	stopping    controlled shutdown
-//	failed      the error has been reported; no child is started any more
-//	            a node of Props whose start can be repeated → pausing, when its children have stopped
+//	phase       the node waits for                                     next
+//	pausing     the end of the backoff before an attempt               opening
+//	opening     storage and the further shards                         joining
+//	joining     the metadata, its registration, the policy, its topics electing
+//	electing    partition leaders and coordinators, or electionTime    binding
+//	binding     the listeners of HTTP and of the schema registry       serving
+//	serving     Stop
+//	stopping    the steps of controlledShutdown
+//	abandoning  the end of the children of a failed attempt            pausing; failed after Stop
+//	failed      its owner to stop it; no child is started any more
 type phase int
 
 const (
 	pausing phase = iota - 1
 	opening
 	joining
+	electing
+	binding
 	serving
 	stopping
+	abandoning
 	failed
 )
+
+func (p phase) isBetween(first, last phase) bool { return first <= p && p <= last }
+
+func (p phase) hasFailed() bool { return p >= abandoning }
 
 // Spec returns the specification for spawning a node in an existing kit.System. options.Config must have
 // passed config.Config.Complete. The node calls fail when it hits a fatal error, and the caller should then
@@ -178,7 +163,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Subscribe:
 		a.onSubscribe(c, m)
 	case Unsubscribe:
-		a.onUnsubscribe(c, m)
+		a.callers.onUnsubscribe(c, m)
 	case replicamanager.Moved:
 		a.onMoved(c, m)
 	case Produce, Request, Fetch, Watch, Next, Unwatch:
@@ -204,7 +189,7 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 	case raftactor.DataLost:
 		a.onDataLost(c, m)
 	case link.Refused:
-		a.onPeerRefused(c, m)
+		a.maybeFail(c, a.recovery.onPeerRefused(c, m, a.phase == serving))
 	case link.Down:
 		a.node.eventLog.onLinkDown(m, a.node.current.Image().Retired(m.Node), a.node.peers.Leaving(m.Node))
 	case link.Up:
@@ -214,11 +199,11 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 	case raftactor.Online:
 		a.onMetadataOnline()
 	case kit.ChildFailed:
-		a.onChildFailed(c, m)
+		a.maybeFail(c, a.children.onFailed(c, m))
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case rebuild:
-		a.onRebuild(c, m)
+		a.maybeFail(c, a.children.onRebuild(c, m, a.phase.isBetween(joining, serving)))
 	default:
 		a.receiveShutdown(c)
 	}
@@ -231,7 +216,9 @@ func (a *Actor) onStarted(c *kit.Context) {
 		return
 	}
 	c.Every(resync.Period, resync.Tick{})
-	a.resumeSubscribers(c)
+	for _, m := range a.attempts.takeSubscribers(c) {
+		a.onSubscribe(c, m)
+	}
 	if length := a.attempts.firstPause(c.Now()); length > 0 {
 		a.pause(c, length)
 		return
@@ -250,7 +237,9 @@ func (a *Actor) prepare(c *kit.Context) {
 	r.report.Events = &events.Recorder{Node: r.self, Now: r.system.Now, Wake: wake}
 	r.eventLog = nodeEvents{recorder: r.report.Events, process: &eventlog.Process{Began: r.report.Begun}}
 	c.OnPublished(r.eventLog.onPublished)
-	a.children = a.describeChildren()
+	a.children, a.startup.topics.declared = a.describeChildren(), r.options.Topics
+	a.maintenance = restartMaintenance{view: &r.clusterView, report: r.report}
+	a.recovery = dataRecovery{view: &r.clusterView, report: r.report, storage: &r.storage}
 }
 
 // onStorageOpened opens the further shards, if the node has any.
@@ -276,10 +265,7 @@ func (a *Actor) onShardsOpened(c *kit.Context, m disks.Opened) {
 	a.node.storage.shards = m.Shards
 	dir, process := m.Shards.Home().Dir, a.node.eventLog.process
 	process.IsEmpty, process.IsDamaged = dir.Fresh(), dir.Fresh() && dir.Replaced() != ""
-	process.IsRetry = a.attempts != nil && a.attempts.obstacle != nil && a.attempts.hasOpened
-	if a.attempts != nil {
-		a.attempts.hasOpened = true
-	}
+	process.IsRetry = a.attempts.noteOpened()
 	m.Shards.Assign(image.MetadataGroup, 0, m.Shards.Home())
 	a.phase = joining
 	if err := a.node.prepare(c); err != nil {
@@ -330,72 +316,55 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 	a.node.shared.Env.Quotas.Refresh()
 	a.node.report.NoteImage()
-	a.watchMaintenance(c)
-	a.caughtUp = a.caughtUp || m.CaughtUp
+	a.maintenance.watch(c, a.phase)
+	a.startup.caughtUp = a.startup.caughtUp || m.CaughtUp
 	a.maybeElect(c, m.Image)
 }
 
 // maybeElect continues the startup once the image has caught up, has this broker registered with its
-// endpoints, and has its settings.
+// endpoints, and has its settings and its topics.
 func (a *Actor) maybeElect(c *kit.Context, i *image.Image) {
-	known := a.node.listeners.areRegistered(i)
-	if a.phase != joining || !a.caughtUp || !known || !a.settled || a.electing || !a.ensureTopics(c, i) {
+	isKnown := a.startup.caughtUp && a.startup.settled && a.node.listeners.areRegistered(i)
+	if a.phase != joining || !isKnown || !a.startup.topics.ensure(c, i, a.node.self, a.node.report.Static) {
 		return
 	}
-	a.electing = true
-	a.checkCopy(c)
-	a.reportLosses(c)
+	a.phase = electing
+	a.recovery.checkCopy(c)
+	a.recovery.reportLosses(c)
 	a.applyPolicy(c)
-	a.awaitLeaders(c, i)
+	a.startup.awaitLeaders(c, i)
 }
 
-// awaitLeaders keeps clients in the backlog until the existing partitions have leaders: a client that comes
-// too early gets an error, and many wait seconds before they retry. The wait is limited, since a single
-// partition that cannot start must not keep the others from serving.
-func (a *Actor) awaitLeaders(c *kit.Context, i *image.Image) {
-	ask := replicamanager.AwaitLeaders{Last: i.NextGroup() - 1, ReplyTo: c.Self()}
-	for topic := range i.Topics() {
-		ask.Topics = append(ask.Topics, topic.ID)
-	}
-	a.electionDeadline.Set(c, electionTime, electionOver{})
-	c.Self().Child(namePartitions).Tell(ask)
-}
-
-// onElectionOver starts serving clients after electionTime, and logs what startup was still waiting for.
-func (a *Actor) onElectionOver(c *kit.Context) {
-	a.electionDeadline.Stop()
-	if a.phase != joining || a.elected {
-		return
-	}
-	var missing []string
-	for topic := range a.node.current.Image().Topics() {
-		for _, p := range topic.Partitions {
-			if l := a.node.leaders.Of(p.Group); !l.Ready {
-				known := fmt.Sprintf("%s-%d (node %d, epoch %d)", topic.Name, p.Index, l.Node, l.Epoch)
-				missing = append(missing, known)
-			}
-		}
-	}
-	switch {
-	case len(missing) > 0:
-		c.Log().Warn().Int("partitions", len(missing)).Strs("first", missing[:min(len(missing), maxNamed)]).
-			Dur("waited", electionTime).Msg("serving clients before all partitions have a leader")
-	case a.awaitsPromotion():
-		c.Log().Warn().Dur("waited", electionTime).Msg("serving clients before this node votes on the metadata")
+// onLeadersReady starts serving clients once this node's replicas are open, its group and transaction
+// coordinators have loaded their logs, the node is a voter of the metadata quorum, and the metadata has
+// stored its reports of loss.
+//
+// Leaders alone are not enough, because other nodes may lead all partitions long before that. A rolling
+// restart would then stop the next node too early, and a node with an incomplete data directory would report
+// that it is ready just before it fails.
+func (a *Actor) onLeadersReady(c *kit.Context) {
+	a.startup.readinessCheck.Stop()
+	switch r := a.node; {
+	case a.phase != electing:
+	case opened(r.table) && r.coordinators.checkLoaded() && !r.awaitsPromotion() && a.recovery.reportLosses(c):
+		a.serve(c)
 	default:
-		c.Log().Info().Dur("waited", electionTime).
-			Msg("serving clients while groups and transactions are being read")
+		a.startup.readinessCheck.Set(c, readinessInterval, checkReadiness{})
 	}
-	a.serve(c)
+}
+
+// onElectionOver starts serving clients after electionTime.
+func (a *Actor) onElectionOver(c *kit.Context) {
+	if a.startup.electionDeadline.Stop(); a.phase == electing {
+		logUnready(c, &a.node.clusterView)
+		a.serve(c)
+	}
 }
 
 // serve opens the Kafka listeners and announces Ready. Ready includes the address of the HTTP listener, so
 // serve first waits for that listener. If it cannot be opened, the node does not start.
 func (a *Actor) serve(c *kit.Context) {
-	if a.phase != joining {
-		return
-	}
-	a.elected = true
+	a.phase = binding
 	if a.node.options.Config.Bind.Metrics != config.Off && a.node.http == nil {
 		return // onAdminOpened calls serve again
 	}
@@ -406,11 +375,7 @@ func (a *Actor) serve(c *kit.Context) {
 	a.phase = serving
 	a.start(c, whenServing)
 	a.node.listeners.accepting.Store(true)
-	for _, child := range a.children {
-		if child.kafka && child.started {
-			c.Self().Child(child.name).Tell(listener.Open{})
-		}
-	}
+	a.children.openListeners(c)
 	a.node.listeners.warnIfOpen(c, a.node.policy.State())
 	a.node.security.warnOfFirstUser(c)
 	if a.node.report.LockedOut() {
@@ -419,9 +384,9 @@ func (a *Actor) serve(c *kit.Context) {
 	a.node.publish(nil)
 	a.node.export(c)
 	a.clearObstacle(c)
-	a.resumeDialing(c)
-	a.answer(a.ready())
-	a.notify(a.ready())
+	a.callers.resumeDialing(c)
+	a.callers.answer(a.ready())
+	a.callers.notify(a.ready())
 }
 
 func (a *Actor) ready() Ready {
@@ -431,7 +396,7 @@ func (a *Actor) ready() Ready {
 func (a *Actor) onAdminOpened(c *kit.Context, m admin.Opened) {
 	a.node.http = m.Addr
 	a.node.report.SetAdminAddress(m.Addr, a.node.security != nil && a.node.security.http != nil)
-	if a.elected {
+	if a.phase == binding {
 		a.serve(c)
 	}
 }
@@ -451,19 +416,22 @@ func (a *Actor) onAwait(c *kit.Context, m Await) {
 		m.ReplyTo.Tell(a.ready())
 	case a.phase == stopping:
 		m.ReplyTo.Tell(Ready{Err: errStopping})
-	case a.phase == failed && !a.isObstructed():
+	case a.phase == failed:
 		m.ReplyTo.Tell(Ready{Err: a.err})
 	default:
-		a.waiting = append(a.waiting, m)
+		a.callers.waiting = append(a.callers.waiting, m)
 		a.hasten(c)
 	}
 }
 
-func (a *Actor) answer(ready Ready) {
-	for _, m := range a.waiting {
-		m.ReplyTo.Tell(ready)
+// start spawns the children of a stage.
+func (a *Actor) start(c *kit.Context, now stage) { a.maybeFail(c, a.children.dueAt(now).spawn(c)) }
+
+// maybeFail calls onFatal unless err is nil.
+func (a *Actor) maybeFail(c *kit.Context, err error) {
+	if err != nil {
+		a.onFatal(c, err)
 	}
-	a.waiting = nil
 }
 
 // onFatal marks the node as failed and reports err to the node's owner, who then stops it. Client
@@ -472,21 +440,23 @@ func (a *Actor) answer(ready Ready) {
 // tell the operator that the data directory can be emptied. A node of Props repeats a failed start instead,
 // if the cause can pass.
 func (a *Actor) onFatal(c *kit.Context, err error) {
-	if a.phase == failed {
+	if a.phase.hasFailed() {
 		return
 	}
 	starting := a.phase < serving
-	retries := starting && a.attempts != nil && !a.stopAsked && canPass(err)
+	retries := starting && a.attempts != nil && !a.shutdown.isAsked() && canPass(err)
 	if retries && a.attempts.isOverdue(c.Now()) {
 		retries = false
-		a.keepSubscribers(c)
+		a.attempts.keepSubscribers(c, a.callers.subscribers)
 	}
 	if final, is := err.(finalError); is {
 		err = final.error
 	}
 	switch {
 	case retries:
-		a.noteObstacle(c, err)
+		if a.attempts.noteObstacle(c.Now(), err) {
+			a.logError(c, err, "node cannot start; retrying")
+		}
 	case !starting && isRemoval(err):
 		c.Log().Info().Err(err).Msg("node stops serving clients")
 	case !starting:
@@ -499,19 +469,21 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 		a.node.eventLog.recordEnd(err)
 	}
 	a.node.publish(err)
-	if a.alive(c, nameRaft) {
+	if isAlive(c, nameRaft) {
 		c.Stop(c.Self().Child(nameRaft))
 	}
-	a.answer(Ready{Err: err})
-	a.notify(Failed{Err: err})
+	a.callers.answer(Ready{Err: err})
+	a.callers.notify(Failed{Err: err})
 	if retries {
-		a.abandonAttempt(c)
+		a.phase = abandoning // maybeStopped calls backOff after the last child.
+		a.callers.refuseDialing(notServing("the node cannot start: " + err.Error()))
+		a.maybeStopped(c)
 		return
 	}
 	a.reportFailure(c, starting)
-	a.resumeDialing(c)
+	a.callers.resumeDialing(c)
 	a.application.abort(c)
-	a.stopListeners(c)
+	a.children.stopListeners(c)
 	a.maybeStopped(c)
 }
 
@@ -530,7 +502,7 @@ func (a *Actor) reportFailure(c *kit.Context, starting bool) {
 
 // tellOwner leaves out the host's supervisor if the node was asked to stop, since it would restart the node.
 func (a *Actor) tellOwner() {
-	if a.attempts == nil || !a.stopAsked {
+	if a.attempts == nil || !a.shutdown.isAsked() {
 		a.node.fail(a.err)
 	}
 }
@@ -541,7 +513,7 @@ func (a *Actor) onMetadataOffline(c *kit.Context, m raftactor.Offline) {
 	switch {
 	case a.phase == serving:
 		a.node.publish(fmt.Errorf("the replica of the metadata log is offline: %w", m.Err))
-	case a.phase == joining && !m.Transient: // startup might never finish
+	case a.phase.isBetween(joining, binding) && !m.Transient: // startup might never finish
 		a.onFatal(c, fmt.Errorf("the replica of the metadata log cannot be started: %w", m.Err))
 	}
 }

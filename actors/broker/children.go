@@ -67,6 +67,7 @@ type child struct {
 	drainAs   string       // its unique name in listener.Drain, if a controlled shutdown drains it
 
 	started  bool // The child has been spawned, and the policy has not closed it since.
+	failing  bool // The Raft host has failed, and has not terminated yet.
 	restarts *kit.Restarts
 	backoff  kit.Reminder
 }
@@ -167,6 +168,7 @@ func (a *Actor) services() map[link.Service]kit.Address {
 	return services
 }
 
+// children is the table of a node's children, or a selection of its rows. See also supervision.go.
 type children []*child
 
 // named returns nil if no child has the name.

@@ -105,3 +105,13 @@ func (v *clusterView) configuredMoves() image.AutomaticMoves {
 	}
 	return image.MovesUndecided
 }
+
+// awaitsPromotion reports whether this node has yet to become a voter of the metadata quorum.
+func (v *clusterView) awaitsPromotion() bool {
+	return slices.Contains(v.current.PendingVoters(), v.self)
+}
+
+func (v *clusterView) changeOf(topic string, index int32, l *partition.Leadership) LeaderChanged {
+	here := l.Node == v.self && l.Ready
+	return LeaderChanged{Topic: topic, Partition: index, Leader: l.Node, Epoch: int32(l.Epoch), Here: here}
+}

@@ -19,6 +19,41 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
+// controlledShutdown takes a node through steps 1 to 4 of Actor.shutDown. Its state only moves forward, and
+// is apart from the phase, because a node that has failed is stopped too.
+//
+//	state             left when                                        next
+//	notAsked          Stop arrives, or the host stops the node         clientsFinish
+//	clientsFinish     the client actors of the application are done    draining, or childrenStop
+//	draining          step 4 has ended, or the rest of it is skipped   childrenStop
+//	childrenStop      the last child has terminated                    ended
+//	ended             never; it follows any state if the actor stops
+type controlledShutdown struct {
+	state   shutdownState
+	waiters []kit.Address // the callers of Stop
+
+	// These are set in the state draining.
+	within    time.Duration
+	janitors  kit.Address
+	undrained children // those that have not replied to listener.Drain
+}
+
+type shutdownState int
+
+const (
+	notAsked shutdownState = iota
+	clientsFinish
+	draining
+	childrenStop
+	ended
+)
+
+func (s *controlledShutdown) reach(state shutdownState) { s.state = max(s.state, state) }
+
+func (s *controlledShutdown) isAsked() bool { return s.state != notAsked }
+
+func (s *controlledShutdown) isUnderWay() bool { return s.state == draining || s.state == childrenStop }
+
 // receiveShutdown handles the messages that stop the node, and that end the maintenance of a stop.
 func (a *Actor) receiveShutdown(c *kit.Context) {
 	switch m := c.Message().(type) {
@@ -32,43 +67,34 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 		a.application.onFlushed(c, m)
 	case kafkaclient.Continuation:
 		m(c)
-	case maintenanceBegun:
-		a.onMaintenanceBegun(c, m)
 	case checkMaintenance:
-		a.onCheckMaintenance(c)
-	case raftactor.Resigned:
-		a.onLeadershipTransferred(c, m)
-	case listener.Drained:
-		a.onDrained(c, m)
-	case local.Drained:
-		a.onLocalDrained(c)
-	case janitor.CheckpointsMade:
-		a.onCheckpointsMade(c, m)
+		a.maintenance.onCheck(c, a.phase)
 	case lingered:
 		a.tellOwner()
-	case shutdownExpired:
-		a.onShutdownExpired(c)
+	default:
+		if a.shutdown.isUnderWay() && a.shutdown.receive(c, a.children) {
+			a.maybeStopped(c)
+		}
 	}
 }
 
 func (a *Actor) onHostStopping(c *kit.Context) {
-	a.stopAsked = true
-	a.maybeGiveUp(c)
+	a.noteStop(c)
 	a.application.drain(c, hostStopTime, func(c *kit.Context) { c.Stop(c.Self()) })
 }
 
 // onStop first lets the client actors of the application finish, for up to half of Within, since they need
 // a node that serves.
 func (a *Actor) onStop(c *kit.Context, m Stop) {
-	a.stopAsked, a.stopWaiters = true, append(a.stopWaiters, m.ReplyTo)
-	a.maybeGiveUp(c)
+	a.shutdown.waiters = append(a.shutdown.waiters, m.ReplyTo)
+	a.noteStop(c)
 	if m.Within == 0 {
 		m.Within = a.node.options.Config.Limits.DrainTime
 	}
 	if m.Within < 0 {
 		a.application.abort(c)
 	}
-	a.application.drain(c, m.Within/2, func(c *kit.Context) { a.shutDown(c, m) })
+	a.application.drain(c, m.Within/2, func(c *kit.Context) { a.shutDown(c, m.Within) })
 }
 
 // shutDown begins a controlled shutdown (graceful shutdown), which lets a node leave with little disturbance
@@ -76,40 +102,43 @@ func (a *Actor) onStop(c *kit.Context, m Stop) {
 // its own leadership. Each step begins when the previous one has replied:
 //
 //	step                                        time limit               next handler
-//	0. begin maintenance, if configured         Within/8, at most 1 s    onMaintenanceBegun
+//	0. begin maintenance, if configured         Within/8, at most 1 s    transferLeaderships
 //	1. transfer Raft leaderships                Within/2, at most 3 s    onLeadershipTransferred
 //	2. drain the client connections             Within/2                 onDrained
-//	3. drain the in-process requests            Within/4                 onLocalDrained
-//	4. write checkpoints                        checkpointTime           onCheckpointsMade
+//	3. drain the in-process requests            Within/4                 receive
+//	4. write checkpoints                        checkpointTime           receive
 //	5. stop the children, one at a time         none                     maybeStopped
 //
 // Steps 0 to 4 only shorten the outage and the next start, since acknowledged records are durable already.
 // They are skipped if the node is not serving or Within is negative, and are cut short after 1.5 times
 // Within. A second Stop waits for the first, and skips to step 5 if its Within is negative.
-func (a *Actor) shutDown(c *kit.Context, m Stop) {
-	if a.stopping != nil {
-		if m.Within < 0 {
-			a.draining = false
+func (a *Actor) shutDown(c *kit.Context, within time.Duration) {
+	s := &a.shutdown
+	if s.state >= draining {
+		if within < 0 {
+			s.reach(childrenStop)
 			a.maybeStopped(c)
 		}
 		return
 	}
-	a.stopping = &m
 	a.node.storage.layout.SetLimit(disks.StopLimit)
-	a.answer(Ready{Err: errStopping})
+	a.callers.answer(Ready{Err: errStopping})
 	was := a.phase
 	a.node.publish(errStopping)
 	if a.phase != failed {
 		a.phase = stopping
 		a.node.eventLog.recordEnd(nil)
 	}
-	if was == serving && m.Within > 0 {
-		a.draining = true
-		c.After(m.Within+m.Within/2, shutdownExpired{})
-		a.beginMaintenance(c)
+	if was != serving || within <= 0 {
+		s.reach(childrenStop)
+		a.maybeStopped(c)
 		return
 	}
-	a.maybeStopped(c)
+	s.state, s.within, s.janitors = draining, within, a.node.storage.janitors(c.Self())
+	c.After(within+within/2, shutdownExpired{})
+	if !a.node.options.Config.Reconciler.MaintenanceOnStop || !a.maintenance.begin(c, within/8) {
+		s.transferLeaderships(c)
+	}
 }
 
 // onRemoved fails a node that was removed from the cluster. If a controlled shutdown is in progress, it
@@ -122,7 +151,7 @@ func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
 		c.Log().Info().AnErr("reason", m.Err).Msg("node was removed from the cluster while stopping")
 		return
 	}
-	err := a.explainRemoval(m.Err)
+	err := a.recovery.explainRemoval(m.Err)
 	if !errors.As(err, new(*fs.PathError)) && !vfs.IsNoSpace(err) { // The disk may also refuse the identity.
 		err = finalError{err}
 	}
@@ -133,18 +162,50 @@ func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
 // serves clients, so they can learn the new leaders from it.
 const leaderTransferTime = 3 * time.Second
 
+// checkpointTime bounds how long a controlled shutdown writes checkpoints. Replaying the same data from the
+// WAL takes hardly longer, so a higher limit would cost more time than it saves at the next start.
+const checkpointTime = time.Second
+
+// receive takes the step that follows a reply, and reports whether that is step 5.
+func (s *controlledShutdown) receive(c *kit.Context, table children) (isDrained bool) {
+	switch m := c.Message().(type) {
+	case maintenanceBegun:
+		if m.err != nil {
+			c.Log().Info().Err(m.err).Msg("stopping without maintenance, which the controller has not confirmed")
+		}
+		if s.state == draining {
+			s.transferLeaderships(c)
+		}
+	case raftactor.Resigned:
+		s.onLeadershipTransferred(c, m, table)
+	case listener.Drained:
+		s.onDrained(c, m, table)
+	case local.Drained: // Step 4 leaves the next start little of the WAL to replay.
+		s.janitors.Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
+	case janitor.CheckpointsMade:
+		if isDrained = true; m.Err != nil {
+			c.Log().Warn().Err(m.Err).Msg("cannot write the last checkpoint; the next start replays the log")
+		}
+	case shutdownExpired: // This is a backstop, since each step has its own time limit.
+		if isDrained = s.state == draining; isDrained {
+			c.Log().Warn().Msg("requests or checkpoints did not finish in time; the next start replays the log")
+		}
+	}
+	if isDrained {
+		s.reach(childrenStop)
+	}
+	return isDrained
+}
+
 // transferLeaderships is step 1.
-func (a *Actor) transferLeaderships(c *kit.Context) {
-	within := min(leaderTransferTime, a.stopping.Within/2)
+func (s *controlledShutdown) transferLeaderships(c *kit.Context) {
+	within := min(leaderTransferTime, s.within/2)
 	c.Self().Child(nameRaft).Tell(raftactor.Resign{Within: within, ReplyTo: c.Self()})
 }
 
 // onLeadershipTransferred drains the listeners (step 2): they stop accepting, and each connection closes
 // after it has responded to its outstanding requests. Most clients have moved to the new leaders by now.
-func (a *Actor) onLeadershipTransferred(c *kit.Context, m raftactor.Resigned) {
-	if a.stopping == nil {
-		return
-	}
+func (s *controlledShutdown) onLeadershipTransferred(c *kit.Context, m raftactor.Resigned, table children) {
 	if m.Left > 0 {
 		c.Log().Warn().Int("groups", m.Left).
 			Msg("could not hand over all leaderships; the groups elect new leaders once this node is gone")
@@ -152,77 +213,36 @@ func (a *Actor) onLeadershipTransferred(c *kit.Context, m raftactor.Resigned) {
 	// Stop the group coordinators first. Requests that wait for a rebalance would otherwise hold up the
 	// drain until its deadline.
 	c.Stop(c.Self().Child(nameGroups))
-	a.undrained = a.children.filter(func(child *child) bool { return child.started && child.drainAs != "" })
-	for _, child := range a.undrained {
-		drain := listener.Drain{Name: child.drainAs, Within: a.stopping.Within / 2, ReplyTo: c.Self()}
+	s.undrained = table.filter(func(child *child) bool { return child.started && child.drainAs != "" })
+	for _, child := range s.undrained {
+		drain := listener.Drain{Name: child.drainAs, Within: s.within / 2, ReplyTo: c.Self()}
 		c.Self().Child(child.name).Tell(drain)
 	}
 }
 
 // onDrained drains the in-process requests (step 3) once all listeners have drained. Their deadline is
 // shorter, because they could already finish during step 2. A listener that has failed counts as drained.
-func (a *Actor) onDrained(c *kit.Context, m listener.Drained) {
-	a.undrained = slices.DeleteFunc(a.undrained, func(child *child) bool {
-		return child.drainAs == m.Name || !a.alive(c, child.name)
+func (s *controlledShutdown) onDrained(c *kit.Context, m listener.Drained, table children) {
+	s.undrained = slices.DeleteFunc(s.undrained, func(child *child) bool {
+		return child.drainAs == m.Name || !isAlive(c, child.name)
 	})
-	if a.stopping == nil || len(a.undrained) > 0 {
+	if len(s.undrained) > 0 {
 		return
 	}
-	a.stopListeners(c)
-	c.Self().Child(nameLocal).Tell(local.Drain{Within: a.stopping.Within / 4, ReplyTo: c.Self()})
-}
-
-// checkpointTime bounds how long a controlled shutdown writes checkpoints. Replaying the same data from the
-// WAL takes hardly longer, so a higher limit would cost more time than it saves at the next start.
-const checkpointTime = time.Second
-
-// onLocalDrained writes checkpoints (step 4), so that the next start has little of the WAL to replay.
-func (a *Actor) onLocalDrained(c *kit.Context) {
-	if a.stopping == nil {
-		return
-	}
-	a.node.storage.janitors(c.Self()).Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
-}
-
-func (a *Actor) onCheckpointsMade(c *kit.Context, m janitor.CheckpointsMade) {
-	if m.Err != nil {
-		c.Log().Warn().Err(m.Err).Msg("cannot write the last checkpoint; the next start replays the log")
-	}
-	a.draining = false
-	a.maybeStopped(c)
-}
-
-// onShutdownExpired skips to step 5 if a child has not replied by the overall deadline. It is a backstop,
-// since each step has its own time limit.
-func (a *Actor) onShutdownExpired(c *kit.Context) {
-	if a.stopping == nil || !a.draining {
-		return
-	}
-	c.Log().Warn().Msg("requests or checkpoints did not finish in time; the next start replays the log")
-	a.draining = false
-	a.maybeStopped(c)
+	table.stopListeners(c)
+	c.Self().Child(nameLocal).Tell(local.Drain{Within: s.within / 4, ReplyTo: c.Self()})
 }
 
 // maybeStopped stops the next live child (step 5), and is called again when that child has terminated. After
 // the last child it replies Stopped and stops the broker. It does nothing before step 5, unless a failed
 // attempt to start is being abandoned.
 func (a *Actor) maybeStopped(c *kit.Context) {
-	abandoned := a.attempts != nil && a.attempts.abandoned
-	if !abandoned && (a.stopping == nil || a.draining && a.phase != failed) {
+	state := a.shutdown.state
+	isDue := a.phase == abandoning || state == childrenStop || state == draining && a.phase == failed
+	if !isDue || a.children.stopNext(c) {
 		return
 	}
-	for _, child := range a.children.inStopOrder() {
-		switch {
-		case !a.alive(c, child.name):
-			continue
-		case child.poison:
-			c.Poison(c.Self().Child(child.name))
-		default:
-			c.Stop(c.Self().Child(child.name))
-		}
-		return
-	}
-	if abandoned {
+	if a.phase == abandoning {
 		a.backOff(c)
 		return
 	}
@@ -241,25 +261,24 @@ func (a *Actor) end(stopped Stopped) {
 	if a.application.err != nil {
 		stopped.Err = errors.Join(stopped.Err, a.application.err)
 	}
-	for _, caller := range a.stopWaiters {
+	for _, caller := range a.shutdown.waiters {
 		caller.Tell(stopped)
 	}
-	a.stopping, a.stopWaiters = nil, nil
-	if !a.notified {
-		a.notified = true
-		a.notify(stopped)
+	if a.shutdown.state != ended {
+		a.callers.notify(stopped)
 	}
+	a.shutdown = controlledShutdown{state: ended}
 }
 
 // onStopping also runs without a controlled shutdown, when the parent stops the broker or the broker panics.
 func (a *Actor) onStopping(c *kit.Context) {
 	a.node.storage.layout.SetLimit(disks.StopLimit)
-	if a.phase != failed && c.Failed() == nil {
+	if !a.phase.hasFailed() && c.Failed() == nil {
 		a.node.eventLog.recordEnd(nil)
 	}
-	a.endSeries(c)
-	a.resumeDialing(c)
+	a.attempts.endSeries(c.Now(), a.shutdown.isAsked())
+	a.callers.resumeDialing(c)
 	a.application.close()
-	a.answer(Ready{Err: errStopping})
+	a.callers.answer(Ready{Err: errStopping})
 	a.end(Stopped{Err: a.err})
 }

@@ -38,11 +38,17 @@ type coordinators struct {
 	enforcesACLs         bool // as the group coordinators were started
 }
 
-// areLoaded reports whether the coordinators of all partitions that are led here have read their logs.
-func (cs *coordinators) areLoaded() bool {
-	groups, transactions := cs.view.table.Topic(image.OffsetsTopic), cs.view.table.Topic(image.TransactionsTopic)
-	return (groups == nil || cs.groups.All(groups.Replicas)) &&
-		(transactions == nil || cs.transactions.All(transactions.Replicas))
+// checkLoaded reports whether the coordinators of all partitions that are led here have read their logs.
+// Until then, lists of groups and transactions would wrongly be empty. It also prompts the coordinators'
+// managers, which otherwise check only once a second.
+func (cs *coordinators) checkLoaded() bool {
+	groups, txns := cs.env.Replicas.Topic(image.OffsetsTopic), cs.env.Replicas.Topic(image.TransactionsTopic)
+	if (groups == nil || cs.groups.All(groups.Replicas)) && (txns == nil || cs.transactions.All(txns.Replicas)) {
+		return true
+	}
+	cs.env.Groups.Tell(coordinatorkit.Look{})
+	cs.env.Transactions.Tell(coordinatorkit.Look{})
+	return false
 }
 
 func (cs *coordinators) groupsSpec() kit.Spec {

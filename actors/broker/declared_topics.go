@@ -36,6 +36,7 @@ const (
 
 // topicCreation is the progress of startup through Options.Topics, which are created one after the other.
 type topicCreation struct {
+	declared  []TopicSpec
 	next      int       // index of the first topic that has not been seen in the metadata image
 	submitted bool      // a request for that topic, or the pause after one, is under way
 	warnAt    time.Time // when a further wait for that topic is logged
@@ -103,24 +104,24 @@ func cutConfig(text string) (name, value string, ok bool) {
 	return strings.TrimSpace(name), strings.TrimSpace(value), ok
 }
 
-// ensureTopics reports whether all declared topics exist, and otherwise asks for the first missing one. Its
+// ensure reports whether all declared topics exist, and otherwise asks for the first missing one. Its
 // creation changes the image, whichever node has asked for it, and so leads to the next call.
-func (a *Actor) ensureTopics(c *kit.Context, i *image.Image) bool {
-	for _, declared := range a.node.options.Topics[a.creation.next:] {
+func (t *topicCreation) ensure(c *kit.Context, i *image.Image, node int32, static map[string]string) bool {
+	for _, declared := range t.declared[t.next:] {
 		topic := i.Topic(declared.Name)
 		if topic == nil {
-			if !a.creation.submitted {
-				a.creation.submitted, a.creation.warnAt = true, c.Now().Add(topicWarnInterval)
-				a.submitTopic(c)
+			if !t.submitted {
+				t.submitted, t.warnAt = true, c.Now().Add(topicWarnInterval)
+				t.submit(c)
 			}
 			return false
 		}
-		layers := kafkaconfig.LayersOf(i, a.node.options.Config.NodeID, a.node.report.Static, topic)
+		layers := kafkaconfig.LayersOf(i, node, static, topic)
 		if differences := declared.differences(topic, layers); len(differences) > 0 {
 			c.Log().Warn().Str("topic", topic.Name).Strs("differences", differences).
 				Msg("existing topic differs from its declaration and is left unchanged")
 		}
-		a.creation = topicCreation{next: a.creation.next + 1}
+		t.next, t.submitted = t.next+1, false
 	}
 	return true
 }
@@ -140,9 +141,9 @@ func (t TopicSpec) differences(topic *image.Topic, layers kafkaconfig.Layers) []
 	return found
 }
 
-// submitTopic asks the controller directly, so no ACL applies: the topic is a part of the configuration.
-func (a *Actor) submitTopic(c *kit.Context) {
-	declared := a.node.options.Topics[a.creation.next]
+// submit asks the controller directly, so no ACL applies: the topic is a part of the configuration.
+func (t *topicCreation) submit(c *kit.Context) {
+	declared := t.declared[t.next]
 	request := controller.CreateTopic{
 		Name: declared.Name, Partitions: int32(declared.Partitions), ReplicationFactor: controller.FromDefault,
 		Configs: map[string]*string{},
@@ -150,46 +151,50 @@ func (a *Actor) submitTopic(c *kit.Context) {
 	for name, value := range declared.configs() {
 		request.Configs[name] = &value
 	}
-	submit := metadata.Submit{Request: request, ReplyTo: c.Self(), Token: uint64(a.creation.next)}
+	submit := metadata.Submit{Request: request, ReplyTo: c.Self(), Token: uint64(t.next)}
 	c.Self().Child(nameMetadata).Tell(submit)
 }
 
-// onTopicCreation handles the messages about the topic that startup waits for, and ignores late ones.
-func (a *Actor) onTopicCreation(c *kit.Context) {
-	if a.phase != joining {
-		return
-	}
+// receive handles the messages about the topic that startup waits for, and ignores late ones. It passes the
+// reason of a wait to publish. Its error fails the start.
+func (t *topicCreation) receive(c *kit.Context, publish func(notReady error)) error {
 	switch m := c.Message().(type) {
 	case retryTopic:
-		if m.index == a.creation.next {
-			a.submitTopic(c)
+		if m.index == t.next {
+			t.submit(c)
 		}
 	case metadata.Submitted:
-		if int(m.Token) == a.creation.next {
-			a.onTopicSubmitted(c, m.Err)
+		if int(m.Token) == t.next {
+			return t.onSubmitted(c, m.Err, publish)
 		}
 	}
+	return nil
 }
 
-// onTopicSubmitted fails the start or schedules another attempt. It does so after a success too, because the
+// onSubmitted fails the start or schedules another attempt. It does so after a success too, because the
 // topic may be deleted before this node's image shows it.
-func (a *Actor) onTopicSubmitted(c *kit.Context, err error) {
-	name := a.node.options.Topics[a.creation.next].Name
+func (t *topicCreation) onSubmitted(c *kit.Context, err error, publish func(notReady error)) error {
+	name := t.declared[t.next].Name
 	switch protocol.CodeOf(err) {
 	case protocol.None, protocol.TopicAlreadyExists:
 	case protocol.InvalidReplicationFactor, protocol.NotController, protocol.RequestTimedOut:
 		// The default replication factor is invalid for as long as too few brokers have registered.
-		a.node.publish(fmt.Errorf("%w: waiting to create topic %q: %w", report.ErrStarting, name, err))
-		if !c.Now().Before(a.creation.warnAt) {
-			a.creation.warnAt = c.Now().Add(topicWarnInterval)
+		publish(fmt.Errorf("%w: waiting to create topic %q: %w", report.ErrStarting, name, err))
+		if !c.Now().Before(t.warnAt) {
+			t.warnAt = c.Now().Add(topicWarnInterval)
 			c.Log().Warn().Err(err).Str("topic", name).Msg("startup waits until a declared topic can be created")
 		}
 	case protocol.InvalidConfig, protocol.InvalidPartitions, protocol.InvalidTopicException:
-		a.onFatal(c, finalError{fmt.Errorf("create topic %q: %w", name, err)})
-		return
+		return finalError{fmt.Errorf("create topic %q: %w", name, err)}
 	default:
-		a.onFatal(c, fmt.Errorf("create topic %q: %w", name, err))
-		return
+		return fmt.Errorf("create topic %q: %w", name, err)
 	}
-	c.After(topicRetryInterval, retryTopic{a.creation.next})
+	c.After(topicRetryInterval, retryTopic{t.next})
+	return nil
+}
+
+func (a *Actor) onTopicCreation(c *kit.Context) {
+	if a.phase == joining {
+		a.maybeFail(c, a.startup.topics.receive(c, a.node.publish))
+	}
 }

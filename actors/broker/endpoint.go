@@ -40,13 +40,13 @@ func (m describeEndpoint) respond(endpoint connection.Endpoint, err error) {
 
 func (a *Actor) onDescribeEndpoint(c *kit.Context, m describeEndpoint) {
 	a.application.addMember(c, m.member)
-	seed := image.InsideOf(a.node.options.Config.NodeID)
+	seed := image.InsideOf(a.node.self)
 	endpoint := connection.Endpoint{
 		Seeds: []string{kafkaclient.AddressOf(seed.Host, seed.Port)}, ClientID: embeddedClientID,
-		Process: "chronik-node-" + strconv.Itoa(int(a.node.options.Config.NodeID)),
+		Process: "chronik-node-" + strconv.Itoa(int(a.node.self)),
 	}
 	switch {
-	case a.phase == failed:
+	case a.phase.hasFailed():
 		m.Refuse(notServing("the node has failed: " + a.err.Error()))
 	case a.phase == stopping:
 		m.Refuse(errNotServing)
@@ -56,15 +56,7 @@ func (a *Actor) onDescribeEndpoint(c *kit.Context, m describeEndpoint) {
 		endpoint.Dial = a.node.tunnelDialer().For(cmp.Or(a.node.options.Principal, request.Anonymous))
 		m.respond(endpoint, nil)
 	default:
-		a.dialing = slices.DeleteFunc(a.dialing, func(old describeEndpoint) bool { return old.abandoned() })
-		a.dialing = append(a.dialing, m)
+		others := slices.DeleteFunc(a.callers.dialing, func(old describeEndpoint) bool { return old.abandoned() })
+		a.callers.dialing = append(others, m)
 	}
-}
-
-// resumeDialing responds to the clients that have waited for the end of the startup.
-func (a *Actor) resumeDialing(c *kit.Context) {
-	for _, m := range a.dialing {
-		c.Self().Tell(m)
-	}
-	a.dialing = nil
 }

@@ -8,18 +8,67 @@ import (
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 )
 
+// callers are those that wait for the node or follow its events. Each request that waits is answered once,
+// and each subscriber is listed once.
+type callers struct {
+	waiting     []Await
+	dialing     []describeEndpoint // wait for the end of the startup
+	subscribers []Subscribe
+}
+
+func (cs *callers) answer(ready Ready) {
+	for _, m := range cs.waiting {
+		m.ReplyTo.Tell(ready)
+	}
+	cs.waiting = nil
+}
+
+// resumeDialing responds to the clients that have waited for the end of the startup.
+func (cs *callers) resumeDialing(c *kit.Context) {
+	for _, m := range cs.dialing {
+		c.Self().Tell(m)
+	}
+	cs.dialing = nil
+}
+
+func (cs *callers) refuseDialing(err error) {
+	for _, m := range cs.dialing {
+		m.Refuse(err)
+	}
+	cs.dialing = nil
+}
+
+func (cs *callers) onUnsubscribe(c *kit.Context, m Unsubscribe) {
+	cs.unsubscribe(m.Who)
+	c.Unwatch(m.Who)
+}
+
+// unsubscribe removes a subscriber and reports whether it was subscribed.
+func (cs *callers) unsubscribe(who kit.Address) bool {
+	before := len(cs.subscribers)
+	cs.subscribers = slices.DeleteFunc(cs.subscribers, func(s Subscribe) bool { return s.Who.Equal(who) })
+	return len(cs.subscribers) < before
+}
+
+// notify sends an event to all subscribers.
+func (cs *callers) notify(event any) {
+	for _, s := range cs.subscribers {
+		s.Who.Tell(event)
+	}
+}
+
 // onSubscribe first sends the past events, so that a late subscriber knows as much as an early one.
 func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 	if m.Who.IsZero() {
 		return
 	}
-	a.unsubscribe(m.Who)
-	a.subscribers = append(a.subscribers, m)
+	a.callers.unsubscribe(m.Who)
+	a.callers.subscribers = append(a.callers.subscribers, m)
 	c.Watch(m.Who)
 	switch {
 	case a.phase == serving:
 		m.Who.Tell(a.ready())
-	case a.phase == failed:
+	case a.phase.hasFailed():
 		m.Who.Tell(Failed{Err: a.err})
 	case a.isObstructed():
 		m.Who.Tell(Failed{Err: a.attempts.obstacle})
@@ -32,22 +81,10 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 		for _, p := range topic.Partitions {
 			known := a.node.leaders.Of(p.Group)
 			if known.Node != partition.NoLeader {
-				m.Who.Tell(a.changeOf(topic.Name, p.Index, known))
+				m.Who.Tell(a.node.changeOf(topic.Name, p.Index, known))
 			}
 		}
 	}
-}
-
-func (a *Actor) onUnsubscribe(c *kit.Context, m Unsubscribe) {
-	a.unsubscribe(m.Who)
-	c.Unwatch(m.Who)
-}
-
-// unsubscribe removes a subscriber and reports whether it was subscribed.
-func (a *Actor) unsubscribe(who kit.Address) bool {
-	before := len(a.subscribers)
-	a.subscribers = slices.DeleteFunc(a.subscribers, func(s Subscribe) bool { return s.Who.Equal(who) })
-	return len(a.subscribers) < before
 }
 
 // onMoved notifies subscribers that a partition has a new leader or leader epoch.
@@ -56,25 +93,11 @@ func (a *Actor) onMoved(c *kit.Context, m replicamanager.Moved) {
 		a.node.report.Elections.Note(c.Now())
 		a.node.report.ExpectProblems()
 	}
-	change := a.changeOf(m.Topic, m.Partition, m.Leadership)
-	for _, s := range a.subscribers {
+	change := a.node.changeOf(m.Topic, m.Partition, m.Leadership)
+	for _, s := range a.callers.subscribers {
 		if s.Leaders {
 			s.Who.Tell(change)
 		}
-	}
-}
-
-func (a *Actor) changeOf(topic string, index int32, l *partition.Leadership) LeaderChanged {
-	return LeaderChanged{
-		Topic: topic, Partition: index, Leader: l.Node, Epoch: int32(l.Epoch),
-		Here: l.Node == a.node.options.Config.NodeID && l.Ready,
-	}
-}
-
-// notify sends an event to all subscribers.
-func (a *Actor) notify(event any) {
-	for _, s := range a.subscribers {
-		s.Who.Tell(event)
 	}
 }
 

@@ -140,15 +140,6 @@ func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
 	})
 }
 
-// stopListeners stops all Kafka listeners, which closes their connections.
-func (a *Actor) stopListeners(c *kit.Context) {
-	for _, child := range a.children {
-		if child.kafka {
-			c.Stop(c.Self().Child(child.name))
-		}
-	}
-}
-
 // warnIfOpen logs the listeners that give unauthenticated clients on other machines full access.
 func (ls *kafkaListeners) warnIfOpen(c *kit.Context, state *policy.State) {
 	if deniesByDefault(&state.Config) || len(state.WeakListeners) > 0 {

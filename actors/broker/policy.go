@@ -55,7 +55,7 @@ func (a *Actor) onPolicyChanged(c *kit.Context, m policyactor.Changed) {
 		a.node.listeners.admitted = true
 		a.announce(c)
 	}
-	a.settled = a.settled || m.Settled
+	a.startup.settled = a.startup.settled || m.Settled
 	c.Self().Child(namePartitions).Tell(replicamanager.Reconfigure{})
 	a.maybeElect(c, a.node.current.Image())
 	a.applyPolicy(c)
@@ -71,7 +71,7 @@ func (a *Actor) announce(c *kit.Context) {
 // applyPolicy closes the Kafka listeners that protect less than the cluster's, and opens those that no longer
 // do. A standalone node fails instead, since nothing but its own file can change its policy.
 func (a *Actor) applyPolicy(c *kit.Context) {
-	if !a.electing || a.phase > serving {
+	if !a.phase.isBetween(electing, serving) {
 		return
 	}
 	state := a.node.policy.State()
@@ -85,8 +85,8 @@ func (a *Actor) applyPolicy(c *kit.Context) {
 		case weak && child.started:
 			child.started = false
 			c.Stop(c.Self().Child(child.name))
-		case !weak && !child.started && !a.alive(c, child.name):
-			a.spawn(c, child)
+		case !weak && !child.started && !isAlive(c, child.name):
+			a.maybeFail(c, children{child}.spawn(c))
 		}
 	}
 	// Consumer groups authorize their regular expressions when they are loaded, so they are loaded again.

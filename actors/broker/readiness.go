@@ -1,52 +1,69 @@
 package broker
 
 import (
-	"slices"
+	"fmt"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 )
 
-// readinessInterval is the time between two checks whether a starting node can serve clients.
-const readinessInterval = 10 * time.Millisecond
+const (
+	// electionTime bounds how long startup waits for the partitions to elect leaders.
+	electionTime = 5 * time.Second
+	// readinessInterval is the time between two checks whether a starting node can serve clients.
+	readinessInterval = 10 * time.Millisecond
+	// maxNamed bounds how many leaderless partitions a warning lists.
+	maxNamed = 10
+)
 
-// onLeadersReady starts serving clients once this node's replicas are open, its group and transaction
-// coordinators have loaded their logs, the node is a voter of the metadata quorum, and the metadata has
-// stored its reports of loss.
-//
-// Leaders alone are not enough, because other nodes may lead all partitions long before that. A rolling
-// restart would then stop the next node too early, and a node with an incomplete data directory would report
-// that it is ready just before it fails.
-func (a *Actor) onLeadersReady(c *kit.Context) {
-	a.readinessCheck.Stop()
-	if a.phase != joining || a.elected {
-		return
-	}
-	if !opened(a.node.table) || !a.coordinatorsLoaded(c) || a.awaitsPromotion() || !a.reportLosses(c) {
-		a.readinessCheck.Set(c, readinessInterval, checkReadiness{})
-		return
-	}
-	a.serve(c)
+// startup has what the phases joining and electing wait for. The metadata and the policy report in either
+// order, and neither report is taken back. No topic is created before both have arrived.
+type startup struct {
+	caughtUp bool // the image has everything committed before this start
+	settled  bool // the node applies the policy of its cluster
+	topics   topicCreation
+
+	electionDeadline kit.Reminder
+	readinessCheck   kit.Reminder
+	resynced         bool // the requests of the startup are no longer repeated
 }
 
-// awaitsPromotion reports whether this node has yet to become a voter of the metadata quorum.
-func (a *Actor) awaitsPromotion() bool {
-	return slices.Contains(a.node.current.PendingVoters(), a.node.self)
+// awaitLeaders keeps clients in the backlog until the existing partitions have leaders: a client that comes
+// too early gets an error, and many wait seconds before they retry. The wait is limited, since a single
+// partition that cannot start must not keep the others from serving.
+func (s *startup) awaitLeaders(c *kit.Context, i *image.Image) {
+	ask := replicamanager.AwaitLeaders{Last: i.NextGroup() - 1, ReplyTo: c.Self()}
+	for topic := range i.Topics() {
+		ask.Topics = append(ask.Topics, topic.ID)
+	}
+	s.electionDeadline.Set(c, electionTime, electionOver{})
+	c.Self().Child(namePartitions).Tell(ask)
 }
 
-// coordinatorsLoaded reports whether this node's group and transaction coordinators have loaded their logs.
-// Until then, lists of groups and transactions would wrongly be empty. It also prompts the coordinators'
-// managers, which otherwise check only once a second.
-func (a *Actor) coordinatorsLoaded(c *kit.Context) bool {
-	if a.node.coordinators.areLoaded() {
-		return true
+// logUnready logs what startup was still waiting for after electionTime.
+func logUnready(c *kit.Context, view *clusterView) {
+	var missing []string
+	for topic := range view.current.Image().Topics() {
+		for _, p := range topic.Partitions {
+			if l := view.leaders.Of(p.Group); !l.Ready {
+				known := fmt.Sprintf("%s-%d (node %d, epoch %d)", topic.Name, p.Index, l.Node, l.Epoch)
+				missing = append(missing, known)
+			}
+		}
 	}
-	for _, name := range []string{nameGroups, nameTransactions} {
-		c.Self().Child(name).Tell(coordinatorkit.Look{})
+	switch {
+	case len(missing) > 0:
+		c.Log().Warn().Int("partitions", len(missing)).Strs("first", missing[:min(len(missing), maxNamed)]).
+			Dur("waited", electionTime).Msg("serving clients before all partitions have a leader")
+	case view.awaitsPromotion():
+		c.Log().Warn().Dur("waited", electionTime).Msg("serving clients before this node votes on the metadata")
+	default:
+		c.Log().Info().Dur("waited", electionTime).
+			Msg("serving clients while groups and transactions are being read")
 	}
-	return false
 }
 
 // opened reports whether every local replica has either opened its log or gone offline.

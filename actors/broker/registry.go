@@ -98,7 +98,7 @@ func (r *resources) registryOptions() registry.Options {
 // its own registry is off.
 func (a *Actor) onRegistryCall(c *kit.Context, m link.Incoming) {
 	if child := a.children.named(nameRegistryLog); !child.started && a.phase <= serving {
-		a.spawn(c, child)
+		a.maybeFail(c, children{child}.spawn(c))
 	}
 	c.Self().Child(nameRegistryLog).Tell(m)
 }
@@ -110,7 +110,9 @@ func (a *Actor) onRegistryBound(c *kit.Context, m server.Bound) {
 	case m.Err == nil:
 		a.node.schemas.listener.Address = m.Addr.String() // A new listener keeps the port that clients know.
 		c.Log().Info().Str("url", a.node.schemas.url()).Msg("schema registry is listening")
-		a.serve(c)
+		if a.phase == binding {
+			a.serve(c)
+		}
 	case a.phase < serving:
 		a.onFatal(c, m.Err)
 	default:

@@ -3,6 +3,7 @@ package broker
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -11,73 +12,64 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
-// With reconciler.maintenance_on_stop, a node is in maintenance from its controlled shutdown until it has
-// caught up after the next start. The node asks for both changes itself, since the script of a package and
-// the hook of a pod have no credentials, and do not run when the node returns.
+// restartMaintenance keeps a node with reconciler.maintenance_on_stop in maintenance from its controlled
+// shutdown until it has caught up after the next start. The node asks for both changes itself, since the
+// script of a package and the hook of a pod have no credentials, and do not run when the node returns.
+type restartMaintenance struct {
+	view      *clusterView
+	report    *report.Reporter
+	scheduled bool // a checkMaintenance is under way
+}
 
 // maintenanceTime bounds the wait for the controller, and is the pause between two checks.
 const maintenanceTime = time.Second
 
-// maintenanceBegun is the controller's answer to beginMaintenance.
+// maintenanceBegun is the controller's answer to begin.
 type maintenanceBegun struct{ err error }
 
 // checkMaintenance is the timer message that ends the maintenance if the node has caught up.
 type checkMaintenance struct{}
 
-// beginMaintenance is step 0 of a controlled shutdown. It never raises the metadata format, because the node
-// may be stopping for a rollback to its older version.
-func (a *Actor) beginMaintenance(c *kit.Context) {
-	i, self := a.node.current.Image(), c.Self()
-	wanted := a.node.options.Config.Reconciler.MaintenanceOnStop && len(i.Brokers()) > 1
-	if !wanted || downgrade.RaisesOldest(i.Format(), image.PlacementFormat) {
-		a.transferLeaderships(c)
-		return
+// begin is step 0 of a controlled shutdown, and reports whether a maintenanceBegun follows. It never raises
+// the metadata format, because the node may be stopping for a rollback to its older version.
+func (m *restartMaintenance) begin(c *kit.Context, within time.Duration) bool {
+	i, self := m.view.current.Image(), c.Self()
+	if len(i.Brokers()) <= 1 || downgrade.RaisesOldest(i.Format(), image.PlacementFormat) {
+		return false
 	}
-	within := min(maintenanceTime, a.stopping.Within/8)
-	a.submitMaintenance(c, true, within, func(err error) { self.Tell(maintenanceBegun{err}) })
+	m.submit(c, true, min(maintenanceTime, within), func(err error) { self.Tell(maintenanceBegun{err}) })
+	return true
 }
 
-func (a *Actor) onMaintenanceBegun(c *kit.Context, m maintenanceBegun) {
-	if m.err != nil {
-		c.Log().Info().Err(m.err).Msg("stopping without maintenance, which the controller has not confirmed")
-	}
-	if a.stopping != nil && a.draining {
-		a.transferLeaderships(c)
-	}
-}
-
-// awaitsEndOfMaintenance ignores the setting, which may have been turned off during the restart.
-func (a *Actor) awaitsEndOfMaintenance() bool {
-	own := a.node.current.Image().Broker(a.node.options.Config.NodeID)
-	return own != nil && own.ForRestart && a.phase <= serving
-}
-
-// watchMaintenance schedules the next check, if one is needed.
-func (a *Actor) watchMaintenance(c *kit.Context) {
-	if !a.checksMaintenance && a.awaitsEndOfMaintenance() {
-		a.checksMaintenance = true
+// watch schedules the next check if the maintenance has yet to end, and reports whether that is so. It
+// ignores the setting, which may have been turned off during the restart.
+func (m *restartMaintenance) watch(c *kit.Context, now phase) (awaitsEnd bool) {
+	own := m.view.current.Image().Broker(m.view.self)
+	awaitsEnd = own != nil && own.ForRestart && now <= serving
+	if awaitsEnd && !m.scheduled {
+		m.scheduled = true
 		c.After(maintenanceTime, checkMaintenance{})
 	}
+	return awaitsEnd
 }
 
-// onCheckMaintenance waits for at most reconciler.repair_after, so that one replica which never catches up
-// does not keep the node from leading all others.
-func (a *Actor) onCheckMaintenance(c *kit.Context) {
-	a.checksMaintenance = false
-	a.watchMaintenance(c)
-	if a.phase != serving || !a.awaitsEndOfMaintenance() {
+// onCheck waits for at most reconciler.repair_after, so that one replica which never catches up does not keep
+// the node from leading all others.
+func (m *restartMaintenance) onCheck(c *kit.Context, now phase) {
+	m.scheduled = false
+	if !m.watch(c, now) || now != serving {
 		return
 	}
-	overdue := c.Now().Sub(a.node.report.Begun) >= a.node.policy.Config().Reconciler.RepairAfter
-	if overdue || admin.CheckCaughtUp(a.node.report.Status(), a.node.report.Cluster()) == nil {
-		a.submitMaintenance(c, false, maintenanceTime, func(error) {}) // The next check repeats a failed request.
+	overdue := c.Now().Sub(m.report.Begun) >= m.view.policy.Config().Reconciler.RepairAfter
+	if overdue || admin.CheckCaughtUp(m.report.Status(), m.report.Cluster()) == nil {
+		m.submit(c, false, maintenanceTime, func(error) {}) // The next check repeats a failed request.
 	}
 }
 
-// submitMaintenance calls done on the goroutine of another actor.
-func (a *Actor) submitMaintenance(c *kit.Context, on bool, within time.Duration, done func(error)) {
+// submit calls done on the goroutine of another actor.
+func (m *restartMaintenance) submit(c *kit.Context, on bool, within time.Duration, done func(error)) {
 	c.Self().Child(nameMetadata).Tell(metadata.Submit{
-		Request: controller.SetMaintenance{Broker: a.node.options.Config.NodeID, On: on, ForRestart: true},
+		Request: controller.SetMaintenance{Broker: m.view.self, On: on, ForRestart: true},
 		Timeout: within,
 		ReplyTo: kit.AddressFor("maintenance", func(message any) {
 			if submitted, is := message.(metadata.Submitted); is {

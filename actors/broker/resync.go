@@ -34,15 +34,15 @@ func (a *Actor) onChildEvent(c *kit.Context, event any) {
 // node serves: a node that the cluster knows already can get that far without some of them.
 func (a *Actor) onResync(c *kit.Context) {
 	a.inbox.Drain(c, a.onChildEvent)
-	a.checkRecovery(c)
 	if a.phase == serving {
-		a.checkCopy(c)
-		a.reportLosses(c)
+		a.recovery.checkRecovered(c)
+		a.recovery.checkCopy(c)
+		a.recovery.reportLosses(c)
 	}
-	if a.resynced || a.phase > serving || !a.alive(c, nameRaft) || !a.alive(c, nameMetadata) {
+	if a.startup.resynced || a.phase > serving || !isAlive(c, nameRaft) || !isAlive(c, nameMetadata) {
 		return
 	}
-	a.resynced = a.phase == serving
+	a.startup.resynced = a.phase == serving
 	a.children.subscribe(c)
 	a.announce(c)
 }

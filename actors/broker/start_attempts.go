@@ -53,7 +53,6 @@ type attempts struct {
 	failures     int
 	failingSince time.Time
 	loggedAt     time.Time
-	abandoned    bool // the children of the failed attempt are being stopped
 	hastened     bool // the current backoff has been shortened
 	hasOpened    bool // an attempt has opened the data directory, and so has recorded its start
 	hopeless     bool // the start has failed, and is not repeated
@@ -91,21 +90,20 @@ type nodeKey struct {
 }
 
 // keepSubscribers lets the subscribers go on waiting for the start if the supervisor restarts the node.
-func (a *Actor) keepSubscribers(c *kit.Context) {
-	if len(a.subscribers) > 0 {
-		a.attempts.subscribers.Store(nodeKey{c.System().Host(), c.Self().ID()}, slices.Clone(a.subscribers))
+func (s *attempts) keepSubscribers(c *kit.Context, subscribers []Subscribe) {
+	if len(subscribers) > 0 {
+		s.subscribers.Store(nodeKey{c.System().Host(), c.Self().ID()}, slices.Clone(subscribers))
 	}
 }
 
-func (a *Actor) resumeSubscribers(c *kit.Context) {
-	if a.attempts == nil {
-		return
+// takeSubscribers returns those that the last incarnation has kept.
+func (s *attempts) takeSubscribers(c *kit.Context) []Subscribe {
+	if s == nil {
+		return nil
 	}
-	if kept, found := a.attempts.subscribers.LoadAndDelete(nodeKey{c.System().Host(), c.Self().ID()}); found {
-		for _, m := range kept.([]Subscribe) {
-			a.onSubscribe(c, m)
-		}
-	}
+	kept, _ := s.subscribers.LoadAndDelete(nodeKey{c.System().Host(), c.Self().ID()})
+	subscribers, _ := kept.([]Subscribe)
+	return subscribers
 }
 
 // newResources returns the resources for one attempt.
@@ -130,53 +128,49 @@ func (s *attempts) firstPause(now time.Time) time.Duration {
 
 // endSeries lets the next incarnation start at once, unless this one has failed soon after its start. A
 // hopeless node is not delayed, so that its supervisor reaches its limit.
-func (a *Actor) endSeries(c *kit.Context) {
-	if s := a.attempts; s != nil && (s.hopeless || a.stopAsked || c.Now().Sub(s.born) >= stableAfter) {
+func (s *attempts) endSeries(now time.Time, isStopAsked bool) {
+	if s != nil && (s.hopeless || isStopAsked || now.Sub(s.born) >= stableAfter) {
 		s.series.Store(0)
 	}
 }
 
-// isObstructed reports whether the node is between a failed attempt and the next one.
-func (a *Actor) isObstructed() bool {
-	s := a.attempts
-	return s != nil && (s.abandoned || a.phase == pausing && s.obstacle != nil)
+// noteOpened records that an attempt has opened the data directory, and reports whether a failed one had.
+func (s *attempts) noteOpened() (isRetry bool) {
+	if s != nil {
+		isRetry, s.hasOpened = s.hasOpened && s.obstacle != nil, true
+	}
+	return isRetry
 }
 
-// noteObstacle records why an attempt has failed, and logs it unless the log has just said the same.
-func (a *Actor) noteObstacle(c *kit.Context, err error) {
-	s := a.attempts
-	if s.obstacle == nil || s.obstacle.Error() != err.Error() || c.Now().Sub(s.loggedAt) >= obstacleLogInterval {
-		s.loggedAt = c.Now()
-		a.logError(c, err, "node cannot start; retrying")
+// noteObstacle records why an attempt has failed, and returns false if the log has just said the same.
+func (s *attempts) noteObstacle(now time.Time, err error) (isNews bool) {
+	if s.obstacle == nil || s.obstacle.Error() != err.Error() || now.Sub(s.loggedAt) >= obstacleLogInterval {
+		s.loggedAt, isNews = now, true
 	}
 	s.obstacle, s.hastened = err, false
 	if s.failures++; s.failures == 1 {
-		s.failingSince = c.Now()
+		s.failingSince = now
 	}
+	return isNews
 }
 
-// abandonAttempt stops the children of a failed attempt; maybeStopped calls backOff after the last one.
-func (a *Actor) abandonAttempt(c *kit.Context) {
-	for _, m := range a.dialing {
-		m.Refuse(notServing("the node cannot start: " + a.err.Error()))
-	}
-	a.dialing, a.attempts.abandoned = nil, true
-	a.maybeStopped(c)
+// isObstructed reports whether the node is between a failed attempt and the next one.
+func (a *Actor) isObstructed() bool {
+	return a.phase == abandoning || a.phase == pausing && a.attempts.obstacle != nil
 }
 
 // backOff frees what a failed attempt holds, and keeps only what belongs to the host.
 func (a *Actor) backOff(c *kit.Context) {
 	a.node.release()
 	a.node.close()
-	a.electionDeadline.Stop()
-	a.readinessCheck.Stop()
+	a.startup.electionDeadline.Stop()
+	a.startup.readinessCheck.Stop()
 	for _, child := range a.children {
 		child.backoff.Stop()
 	}
 	s := a.attempts
-	*a = Actor{node: s.newResources(c.System()), attempts: s, callers: a.callers}
+	*a = Actor{node: s.newResources(c.System()), attempts: s, callers: a.callers, application: a.application}
 	a.prepare(c)
-	s.abandoned = false
 	a.pause(c, startBackoff.Pause(s.failures-1))
 	a.hasten(c)
 }
@@ -189,7 +183,7 @@ func (a *Actor) pause(c *kit.Context, length time.Duration) {
 // hasten shortens the backoff after a failed attempt to its minimum if an Await is waiting. That caller gets
 // a prompt answer that is up to date, and causes no busy loop if it asks again.
 func (a *Actor) hasten(c *kit.Context) {
-	if s := a.attempts; a.phase == pausing && s.obstacle != nil && len(a.waiting) > 0 && !s.hastened {
+	if s := a.attempts; a.phase == pausing && s.obstacle != nil && len(a.callers.waiting) > 0 && !s.hastened {
 		s.hastened = true
 		a.pause(c, startBackoff.Min)
 	}
@@ -215,15 +209,15 @@ func isLeftOver(message any) bool {
 	return true
 }
 
-// maybeGiveUp makes the last obstacle the end of a node that is told to stop. Its records and groups could
-// not finish, so the stop does not wait for them.
-func (a *Actor) maybeGiveUp(c *kit.Context) {
-	if !a.isObstructed() {
-		return
+// noteStop records that the node is told to stop, and makes the last obstacle, if there is one, its end. Its
+// records and groups could not finish then, so the stop does not wait for them.
+func (a *Actor) noteStop(c *kit.Context) {
+	a.shutdown.reach(clientsFinish)
+	if a.isObstructed() {
+		a.phase, a.err = failed, a.attempts.obstacle
+		a.callers.answer(Ready{Err: a.err})
+		a.application.abort(c)
 	}
-	a.phase, a.err, a.attempts.abandoned = failed, a.attempts.obstacle, false
-	a.answer(Ready{Err: a.err})
-	a.application.abort(c)
 }
 
 // clearObstacle tells the logs that have reported an obstacle that the node serves.

@@ -6,31 +6,32 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// start spawns those children of a stage that have not been started yet.
-func (a *Actor) start(c *kit.Context, now stage) {
-	a.spawn(c, a.children.filter(func(child *child) bool {
+// dueAt returns those children of a stage that have not been started yet.
+func (table children) dueAt(now stage) children {
+	return table.filter(func(child *child) bool {
 		return child.start == now && !child.started && (child.only == nil || child.only())
-	})...)
+	})
 }
 
-// spawn starts or restarts children, and then subscribes to their events.
-func (a *Actor) spawn(c *kit.Context, due ...*child) {
-	for _, child := range due {
+// spawn starts or restarts children, and then subscribes to their events. An error is fatal to the node.
+func (table children) spawn(c *kit.Context) error {
+	for _, child := range table {
 		if child.started = true; child.spec != nil {
 			c.Spawn(child.name, child.spec())
 			continue
 		}
 		spec, err := child.trySpec()
 		if err != nil {
-			a.onFatal(c, err)
-			return
+			return err
 		}
 		c.Spawn(child.name, spec)
 	}
-	children(due).subscribe(c)
+	table.subscribe(c)
+	return nil
 }
 
 // subscribe asks the children for their events. They answer each time with their current state.
@@ -42,73 +43,111 @@ func (table children) subscribe(c *kit.Context) {
 	}
 }
 
-// onChildFailed stops the parts that cannot go on without the failed child; onTerminated rebuilds them.
-func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	switch child := a.children.named(m.Who.Name()); {
+// onFailed stops the parts that cannot go on without the failed child; onTerminated rebuilds them. An error
+// is fatal to the node.
+func (table children) onFailed(c *kit.Context, m kit.ChildFailed) error {
+	switch child := table.named(m.Who.Name()); {
 	case child == nil: // The next Send replaces the producer.
 	case child.restart == never:
-		a.onFatal(c, fmt.Errorf("%s failed: %v", child.name, m.Reason))
+		return fmt.Errorf("%s failed: %v", child.name, m.Reason)
 	case child.name == nameRaft: // the Raft groups are gone, and their owners have to start them again
-		a.raftDown = true
-		for _, owner := range a.children.inStopOrder() {
+		child.failing = true
+		for _, owner := range table.inStopOrder() {
 			if owner.restart == withRaft {
 				c.Stop(c.Self().Child(owner.name))
 			}
 		}
 	}
+	return nil
 }
 
 // onTerminated schedules the restart of a child that has ended unexpectedly, or takes the next step of a
 // shutdown. Subscribers are checked first, because a subscriber may have the same name as a child.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
-	if a.unsubscribe(m.Who) || a.application.onTerminated(c, m.Who) {
+	if a.callers.unsubscribe(m.Who) || a.application.onTerminated(c, m.Who) {
 		return
 	}
-	name := m.Who.Name()
-	if name == nameRaft {
-		a.raftDown = false // alive is accurate again
-	}
-	switch child := a.children.named(name); {
-	case a.phase == stopping, a.phase == failed:
+	switch child := a.children.named(m.Who.Name()); {
+	case a.phase > serving:
 		a.maybeStopped(c)
 	case child == nil: // Only the children of the table are restarted.
 	case !child.started: // The policy has closed this listener, and may allow it again by now.
 		a.applyPolicy(c)
-	case child.restart == never:
-		a.onFatal(c, fmt.Errorf("%s stopped", name))
 	default:
-		child.restarts = cmp.Or(child.restarts,
-			&kit.Restarts{Limit: 10, Within: time.Minute, Min: 10 * time.Millisecond, Max: 5 * time.Second})
-		if wait, ok := child.restarts.Failed(c.Now()); ok {
-			child.backoff.Set(c, wait, rebuild{name})
-		} else {
-			a.onFatal(c, fmt.Errorf("%s keeps failing", name))
-		}
+		a.maybeFail(c, child.scheduleRestart(c))
 	}
 }
 
-// onRebuild spawns a failed child again. The owners of Raft groups wait until the Raft host has been
-// restarted: the failed host may take longer to terminate than they did, and would refuse to start groups.
-func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
-	child := a.children.named(m.name)
-	child.backoff.Stop()
-	if a.phase != joining && a.phase != serving {
-		return
+// scheduleRestart sets the backoff of a child that has terminated. An error is fatal to the node.
+func (ch *child) scheduleRestart(c *kit.Context) error {
+	if ch.failing = false; ch.restart == never {
+		return fmt.Errorf("%s stopped", ch.name)
 	}
-	if !child.started || a.alive(c, m.name) { // The policy has closed or opened this listener meanwhile.
-		return
+	ch.restarts = cmp.Or(ch.restarts,
+		&kit.Restarts{Limit: 10, Within: time.Minute, Min: 10 * time.Millisecond, Max: 5 * time.Second})
+	wait, ok := ch.restarts.Failed(c.Now())
+	if !ok {
+		return fmt.Errorf("%s keeps failing", ch.name)
 	}
-	if child.restart == withRaft && (a.raftDown || !a.alive(c, nameRaft)) {
+	ch.backoff.Set(c, wait, rebuild{ch.name})
+	return nil
+}
+
+// onRebuild spawns a failed child again, if the node is active. The owners of Raft groups wait until the Raft
+// host has been restarted: the failed host may take longer to terminate than they did, and would refuse to
+// start groups.
+func (table children) onRebuild(c *kit.Context, m rebuild, isActive bool) error {
+	child := table.named(m.name)
+	switch child.backoff.Stop(); {
+	case !isActive:
+	case !child.started || isAlive(c, m.name): // The policy has closed or opened this listener meanwhile.
+	case child.restart == withRaft && (table.named(nameRaft).failing || !isAlive(c, nameRaft)):
 		child.backoff.Set(c, rebuildAgain, m)
-		return
+	default:
+		return children{child}.spawn(c)
 	}
-	a.spawn(c, child)
+	return nil
 }
 
 // rebuildAgain is the interval at which onRebuild checks whether the Raft host is back.
 const rebuildAgain = 10 * time.Millisecond
 
-func (a *Actor) alive(c *kit.Context, name string) bool {
-	want := c.Self().Child(name)
-	return slices.ContainsFunc(c.Children(), func(child kit.Address) bool { return child.Equal(want) })
+// openListeners lets the Kafka listeners that the policy allows accept connections.
+func (table children) openListeners(c *kit.Context) {
+	for _, child := range table {
+		if child.kafka && child.started {
+			c.Self().Child(child.name).Tell(listener.Open{})
+		}
+	}
+}
+
+// stopListeners stops all Kafka listeners, which closes their connections.
+func (table children) stopListeners(c *kit.Context) {
+	for _, child := range table {
+		if child.kafka {
+			c.Stop(c.Self().Child(child.name))
+		}
+	}
+}
+
+// stopNext stops the live child that is next in the order, and reports whether there was one.
+func (table children) stopNext(c *kit.Context) bool {
+	for _, child := range table.inStopOrder() {
+		switch {
+		case !isAlive(c, child.name):
+			continue
+		case child.poison:
+			c.Poison(c.Self().Child(child.name))
+		default:
+			c.Stop(c.Self().Child(child.name))
+		}
+		return true
+	}
+	return false
+}
+
+// isAlive reports whether the actor has a child of this name that has not terminated.
+func isAlive(c *kit.Context, name string) bool {
+	child := c.Self().Child(name)
+	return slices.ContainsFunc(c.Children(), func(other kit.Address) bool { return other.Equal(child) })
 }
