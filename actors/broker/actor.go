@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/chronik-go/chronik/actors/broker/internal/changes"
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/config"
@@ -72,18 +74,18 @@ type Actor struct {
 	application clientActors
 }
 
-// phase is the lifecycle state of the node. A controlled shutdown leads from every phase before stopping to
-// stopping, and a fatal error leads to failed, or to abandoning if a node of Props can repeat its start.
+// phase is the lifecycle state of the node. A fatal error leads to failed, or to abandoning if a node of
+// Props can repeat its start. Stop leads to stopping, or to failed between two attempts.
 //
-//	phase       the node waits for                                     next
-//	pausing     the end of the backoff before an attempt               opening
-//	opening     storage and the further shards                         joining
-//	joining     the metadata, its registration, the policy, its topics electing
-//	electing    partition leaders and coordinators, or electionTime    binding
-//	binding     the listeners of HTTP and of the schema registry       serving
-//	serving     Stop
+//	phase       the node waits for                                       next
+//	pausing     the end of the backoff before an attempt                 opening
+//	opening     storage and the further shards                           joining
+//	joining     the metadata, its registration, the policy, its topics   electing
+//	electing    partition leaders and coordinators, or electionTime      binding
+//	binding     the listeners of HTTP and of the schema registry         serving
+//	serving     Stop                                                     stopping
 //	stopping    the steps of controlledShutdown
-//	abandoning  the end of the children of a failed attempt            pausing; failed after Stop
+//	abandoning  the end of the children of a failed attempt              pausing
 //	failed      its owner to stop it; no child is started any more
 type phase int
 
@@ -109,22 +111,15 @@ func (p phase) hasFailed() bool { return p >= abandoning }
 func Spec(system *kit.System, options Options, fail func(error)) kit.Spec {
 	options.complete()
 	configErr := options.check()
-	return spec(options, func() *Actor {
+	return spec(options.Log, func() kit.Actor {
 		return &Actor{node: newResources(system, options, fail), err: configErr}
 	})
 }
 
 // spec is like Spec. If create returns an Actor with an error, the node fails with it as soon as it starts.
-func spec(options Options, create func() *Actor) kit.Spec {
-	return kit.Spec{
-		New: func() kit.Actor {
-			a := create()
-			a.application.options = options.Producer
-			return a
-		},
-		Log:  &options.Log,
-		Hang: kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers, Disk: true},
-	}
+func spec(log zerolog.Logger, create func() kit.Actor) kit.Spec {
+	hang := kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers, Disk: true}
+	return kit.Spec{New: create, Log: &log, Hang: hang}
 }
 
 // Receive implements kit.Actor.
@@ -210,6 +205,7 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
+	a.application.options = a.node.options.Producer
 	a.prepare(c)
 	if configErr := a.err; configErr != nil {
 		a.onFatal(c, finalError{configErr})
@@ -355,7 +351,8 @@ func (a *Actor) onLeadersReady(c *kit.Context) {
 
 // onElectionOver starts serving clients after electionTime.
 func (a *Actor) onElectionOver(c *kit.Context) {
-	if a.startup.electionDeadline.Stop(); a.phase == electing {
+	a.startup.electionDeadline.Stop()
+	if a.phase == electing {
 		logUnready(c, &a.node.clusterView)
 		a.serve(c)
 	}

@@ -2,11 +2,17 @@ package broker
 
 import (
 	"cmp"
+	"math"
 	"path/filepath"
+	"runtime/debug"
 
 	"github.com/rs/zerolog"
+	"golang.org/x/sys/unix"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -129,6 +135,145 @@ type budgets struct {
 	segments int // those for open segment files
 	memory   memory
 	account  *capacity.Account
+}
+
+// reservedDescriptors is the number of file descriptors that neither clients nor segments may use. They are
+// left for the WAL, peer connections and other files.
+const reservedDescriptors = 512
+
+// shardDescriptors is what each further shard adds to that, for its WAL, the readers of its shared log and
+// its sorter.
+const shardDescriptors = 128
+
+// boundDescriptors lowers the limit of connections, if necessary, to the number of files that the process may
+// open. Go has already raised the soft limit to the hard one. A node does not change more than that: the
+// process may belong to another program.
+func (b *budgets) boundDescriptors(log *zerolog.Logger, options *Options, shards int) {
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
+		b.sockets, b.segments = math.MaxInt32, maxOpenFiles // a system that has no such limit
+		return
+	}
+	most := int(min(uint64(limit.Cur), math.MaxInt32))
+	most -= min(shardDescriptors*(shards-1), most/2)
+	if registry := &options.Config.Registry; registry.IsOn() {
+		registry.Connections = min(registry.Connections, int32(most/8))
+		most -= int(registry.Connections)
+	}
+	configured := int(options.Config.Limits.Connections)
+	connections, segments := divideDescriptors(most, configured, maxOpenFiles)
+	b.sockets, b.segments = most-min(reservedDescriptors, most/4)-segments, segments
+	if connections < configured || segments < maxOpenFiles {
+		log.Info().Int("descriptors", most).Int("connections", connections).Int("configured", configured).
+			Int("segments", segments).
+			Msg("limits.connections and open segments are lowered to fit the open-file limit; raise ulimit -n")
+	}
+	options.Config.Limits.Connections = int32(connections)
+}
+
+// divideDescriptors lowers the wanted numbers of connections and open segments to fit limit file
+// descriptors. Segments can be closed and reopened on demand, so they get only a quarter when descriptors
+// are scarce.
+func divideDescriptors(limit, connections, segments int) (int, int) {
+	left := limit - min(reservedDescriptors, limit/4)
+	segments = min(segments, max(left-connections, left/4))
+	return min(connections, left-segments), segments
+}
+
+// These divisors give each use its fraction of the process's memory limit. Requests can hold a quarter in
+// all, half as much again for large requests and answers, and twice the largest request in addition, see
+// conn.memory. The rest is for the garbage collector, which needs room to work.
+const (
+	requestsPart = 4
+	requestPart  = 6 // for the largest request
+	// cachePart applies separately to indexes, fetch sessions, waiting fetches, the key maps of compaction,
+	// and Raft entries for lagging followers.
+	cachePart = 8
+)
+
+// lowMemory is the memory limit below which the kernel's buffers for clients are limited as well: they count
+// towards a container's memory, and by default each socket may have megabytes. Small buffers make distant
+// clients slower.
+const (
+	lowMemory   = 1 << 30
+	socketsPart = 2048 // each direction of a connection
+)
+
+// memory has the limits of the parts of the node.
+type memory struct {
+	limit  int64 // of the process; math.MaxInt64 if it has none
+	cache  int64 // of each cache
+	tails  int64 // of the Raft entries for lagging followers
+	socket int   // kernel buffers of a client; 0: default
+}
+
+// boundMemory lowers the limits of requests, if necessary, to fit the memory limit of the process. The
+// runtime knows that limit, whether it was set by this program, the environment, or the program that this
+// node is part of.
+func (b *budgets) boundMemory(log *zerolog.Logger, options *Options) {
+	limit := debug.SetMemoryLimit(-1) // negative only reads it
+	b.memory = memory{limit: limit, cache: limit / cachePart}
+	b.memory.tails = options.Machine.tailBytes(&options.Config, b.memory.cache)
+	if limit < lowMemory {
+		b.memory.socket = int(limit / socketsPart)
+	}
+	configured := options.Config.Limits
+	bounded := fitLimits(configured, config.Size(limit))
+	if bounded != configured {
+		log.Info().Stringer("memory", config.Size(limit)).
+			Stringer("limits.request_memory", bounded.RequestMemory).
+			Stringer("limits.request_bytes", bounded.RequestBytes).
+			Msg("the process may take little memory, so requests may, too; a higher memory.limit allows more")
+	}
+	options.Config.Limits = bounded
+}
+
+// fitLimits lowers the request limits to fit a process with the given memory limit.
+func fitLimits(l config.Limits, limit config.Size) config.Limits {
+	l.RequestMemory = min(l.RequestMemory, limit/requestsPart)
+	l.RequestBytes = min(l.RequestBytes, limit/requestPart)
+	l.ConnectionMemory = min(l.ConnectionMemory, l.RequestMemory)
+	return l
+}
+
+// defaultStateMemory returns all of a memory limit that an empty node leaves, so that nothing is refused that
+// fits there. Requests and caches are rarely full at the same time, and the default limit leaves two fifths
+// of the machine for them.
+func defaultStateMemory(limit int64) int64 {
+	const emptyNodeBytes = 32 << 20
+	return limit - min(emptyNodeBytes, limit/4)
+}
+
+// openAccount creates the capacity account of the node. The limits of memory and of files must be known.
+func (b *budgets) openAccount(options *Options, configs func() kafkaconfig.Layers) {
+	settings := &options.Config
+	switch limits := &settings.Limits; {
+	case limits.StateMemory != 0:
+	case b.memory.limit == math.MaxInt64:
+		limits.StateMemory = config.Unlimited
+	default:
+		limits.StateMemory = config.Size(defaultStateMemory(b.memory.limit))
+	}
+	bytes := int64(settings.Limits.StateMemory)
+	if bytes == config.Unlimited {
+		bytes = capacity.Unlimited
+	}
+	b.account = capacity.NewAccount(settings.NodeID, bytes, options.Log)
+	sessions := cmp.Or(int(settings.Limits.FetchSessions), fetch.DefaultSessions)
+	b.account.WatchCount(capacity.Connections, "limits.connections", func() int {
+		return min(b.sockets, int(configs().BrokerInt(kafkaconfig.MaxConnections)))
+	})
+	b.account.WatchCount(capacity.FetchSessions, "limits.fetch_sessions", func() int { return sessions })
+	options.registry.MustRegister(b.account)
+}
+
+func (b *budgets) connSettings(limits *config.Limits) conn.Settings {
+	return conn.Settings{
+		MaxRequestBytes: int(limits.RequestBytes), MaxHeldBytes: int64(limits.ConnectionMemory),
+		MaxInFlight: int(limits.Pipeline), MaxIdle: limits.IdleTime,
+		MaxStall: limits.StallTime, MaxWriteStall: limits.StallTime,
+		MaxAnswerBytes: b.memory.limit, SocketBytes: b.memory.socket, ProduceBurst: int(limits.ProduceBurst),
+	}
 }
 
 // log says what the node has made of its machine and its settings.

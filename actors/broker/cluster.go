@@ -17,7 +17,7 @@ import (
 )
 
 // joinNetwork prepares the links. It does not connect yet.
-func (r *resources) joinNetwork() error {
+func (r *resources) joinNetwork() (err error) {
 	if err := r.loadAddresses(); err != nil {
 		return err
 	}
@@ -26,11 +26,9 @@ func (r *resources) joinNetwork() error {
 		return nil
 	}
 	if settings.PeerTLS.Cert != "" {
-		reloader, err := r.security.watchCertificate(tlsfiles.Peers(&settings))
-		if err != nil {
+		if r.security.peer, err = r.security.serverTLS(tlsfiles.Peers(&settings)); err != nil {
 			return fmt.Errorf("[peer_tls]: %w", err)
 		}
-		r.security.peer = reloader.Server()
 	}
 	self := link.NewSelf(link.Hello{
 		Node: settings.NodeID, Directory: r.storage.home.Dir.ID(), Cluster: r.storage.home.Dir.ClusterID(),

@@ -73,7 +73,7 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 		a.tellOwner()
 	default:
 		if a.shutdown.isUnderWay() && a.shutdown.receive(c, a.children) {
-			a.maybeStopped(c)
+			a.stopChildren(c)
 		}
 	}
 }
@@ -116,8 +116,7 @@ func (a *Actor) shutDown(c *kit.Context, within time.Duration) {
 	s := &a.shutdown
 	if s.state >= draining {
 		if within < 0 {
-			s.reach(childrenStop)
-			a.maybeStopped(c)
+			a.stopChildren(c)
 		}
 		return
 	}
@@ -130,8 +129,7 @@ func (a *Actor) shutDown(c *kit.Context, within time.Duration) {
 		a.node.eventLog.recordEnd(nil)
 	}
 	if was != serving || within <= 0 {
-		s.reach(childrenStop)
-		a.maybeStopped(c)
+		a.stopChildren(c)
 		return
 	}
 	s.state, s.within, s.janitors = draining, within, a.node.storage.janitors(c.Self())
@@ -166,8 +164,8 @@ const leaderTransferTime = 3 * time.Second
 // WAL takes hardly longer, so a higher limit would cost more time than it saves at the next start.
 const checkpointTime = time.Second
 
-// receive takes the step that follows a reply, and reports whether that is step 5.
-func (s *controlledShutdown) receive(c *kit.Context, table children) (isDrained bool) {
+// receive takes the step that follows a reply, and reports whether step 5 is due.
+func (s *controlledShutdown) receive(c *kit.Context, table children) bool {
 	switch m := c.Message().(type) {
 	case maintenanceBegun:
 		if m.err != nil {
@@ -183,18 +181,17 @@ func (s *controlledShutdown) receive(c *kit.Context, table children) (isDrained 
 	case local.Drained: // Step 4 leaves the next start little of the WAL to replay.
 		s.janitors.Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
 	case janitor.CheckpointsMade:
-		if isDrained = true; m.Err != nil {
+		if m.Err != nil {
 			c.Log().Warn().Err(m.Err).Msg("cannot write the last checkpoint; the next start replays the log")
 		}
+		return true
 	case shutdownExpired: // This is a backstop, since each step has its own time limit.
-		if isDrained = s.state == draining; isDrained {
+		if s.state == draining {
 			c.Log().Warn().Msg("requests or checkpoints did not finish in time; the next start replays the log")
+			return true
 		}
 	}
-	if isDrained {
-		s.reach(childrenStop)
-	}
-	return isDrained
+	return false
 }
 
 // transferLeaderships is step 1.
@@ -231,6 +228,12 @@ func (s *controlledShutdown) onDrained(c *kit.Context, m listener.Drained, table
 	}
 	table.stopListeners(c)
 	c.Self().Child(nameLocal).Tell(local.Drain{Within: s.within / 4, ReplyTo: c.Self()})
+}
+
+// stopChildren begins step 5.
+func (a *Actor) stopChildren(c *kit.Context) {
+	a.shutdown.reach(childrenStop)
+	a.maybeStopped(c)
 }
 
 // maybeStopped stops the next live child (step 5), and is called again when that child has terminated. After

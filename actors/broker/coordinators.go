@@ -3,7 +3,6 @@ package broker
 import (
 	crand "crypto/rand"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -63,14 +62,13 @@ func (cs *coordinators) groupsSpec() kit.Spec {
 			Metrics: cs.metrics, Account: cs.account,
 			Classic: classic.Settings{
 				MinSession: settings.MinSessionTime, MaxSession: settings.MaxSessionTime,
-				InitialDelay: settings.InitialRebalanceDelay, MaxSize: int(settings.MaxSize),
-				NewID: func() string { return uuid(crand.Reader) },
+				InitialDelay: settings.InitialRebalanceDelay, MaxSize: int(settings.MaxSize), NewID: newMemberID,
 			},
 			Consumer: consumer.Settings{
 				Session: settings.ConsumerSessionTime, Heartbeat: settings.ConsumerHeartbeat,
 				MaxSize: int(settings.ConsumerMaxSize), Assignors: strings.Split(settings.ConsumerAssignors, ","),
 				Migration: migration, ClassicMaxSize: int(settings.MaxSize), ACLs: cs.enforcesACLs,
-				NewID: func() string { return uuid(crand.Reader) },
+				NewID: newMemberID,
 			},
 			Image:            cs.env.Image,
 			NodeID:           cs.options.Config.NodeID,
@@ -86,12 +84,10 @@ func (cs *coordinators) groupsSpec() kit.Spec {
 	})
 }
 
-// uuid returns a random id in the form that Kafka gives member ids (RFC 4122, version 4).
-func uuid(random io.Reader) string {
+// newMemberID returns a random id in the form that Kafka gives member ids (RFC 4122, version 4).
+func newMemberID() string {
 	var id [16]byte
-	if _, err := io.ReadFull(random, id[:]); err != nil {
-		panic("BUG: got no random bytes: " + err.Error()) // the system's source never fails
-	}
+	_, _ = crand.Read(id[:]) // It never returns an error.
 	id[6] = id[6]&0x0f | 0x40
 	id[8] = id[8]&0x3f | 0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])

@@ -8,19 +8,18 @@ import (
 
 // meterCrossRack registers the metric of the traffic between racks. Call it before sessions is shared.
 func (r *resources) meterCrossRack(sessions *fetch.Sessions) {
-	current, peers := r.current, r.peers
 	sources := crossrack.Sources{
 		Rack:          r.options.Config.Rack,
 		ConsumerBytes: func() uint64 { return fetch.CrossRackBytes(sessions) },
 		RackOf: func(node int32) (string, bool) {
-			if broker := current.Image().Broker(node); broker != nil {
+			if broker := r.current.Image().Broker(node); broker != nil {
 				return broker.Rack, true
 			}
 			return "", false
 		},
 	}
-	if peers != nil {
-		sources.PeerBytes = func() map[int32]uint64 { return link.Traffic(peers) }
+	if r.peers != nil {
+		sources.PeerBytes = func() map[int32]uint64 { return link.Traffic(r.peers) }
 	}
 	fetch.SetRack(sessions, sources.Rack)
 	r.options.registry.MustRegister(crossrack.NewCollector(sources))

@@ -79,7 +79,18 @@
 //
 // A child that fails is restarted with a growing backoff. When the host of the Raft groups fails, metadata
 // and partitions are restarted too, since their groups are gone. Storage is never restarted: its failure is
-// fatal to the node, except for a damaged WAL that is found at the start (damaged_wal.go).
+// fatal to the node, except for a damaged WAL that is found at the start (data_recovery.go).
+//
+// # Parts
+//
+// Actor decides when a child runs, and alone changes the phase. resources has what the children share, and
+// makes their specs. No part of either refers to its owner, and many read the cluster through clusterView.
+//
+//	of Actor       startup (readiness.go), topicCreation (declared_topics.go), children (supervision.go),
+//	               attempts (start_attempts.go), callers, clientActors, controlledShutdown,
+//	               restartMaintenance, dataRecovery
+//	of resources   nodeStorage (shards.go), nodeEvents (event_log.go), kafkaListeners (listeners.go),
+//	               remote (tiered_storage.go), schemaRegistry (registry.go), budgets, security, coordinators
 //
 // # In a Go program
 //

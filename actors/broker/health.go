@@ -42,25 +42,6 @@ func (r *resources) sampleHealth() health.Sample {
 	return sample
 }
 
-func (d *nodeStorage) sampleDisks() health.Sample {
-	sample := health.Sample{DiskFull: d.home.Space.Low()}
-	for _, s := range d.shards.All() {
-		if s.Condition == nil {
-			sample.Latency = max(sample.Latency, s.Latency.Take())
-		}
-	}
-	for _, shards := range d.further {
-		disk := health.Disk{Failed: shards[0].Failure() != nil}
-		disk.Oldest, disk.Weighted = shards[0].Condition.Waits()
-		for _, s := range shards {
-			disk.Actors = append(disk.Actors, s.Janitor.ID()) // That is the storage actor.
-			disk.Latency = max(disk.Latency, s.Latency.Take())
-		}
-		sample.Disks = append(sample.Disks, disk)
-	}
-	return sample
-}
-
 func (r *resources) onHealthChanged(m health.Changed) {
 	for i, state := range m.After.Disks {
 		disk := r.storage.further[i][0].Condition

@@ -230,9 +230,7 @@ func (o *Options) defaultMemnetBinds() {
 func (o *Options) complete() {
 	o.bridgeSlog()
 	o.sizeBudgets()
-	if o.Name == "" {
-		o.Name = "broker"
-	}
+	o.Name = cmp.Or(o.Name, "broker")
 	if o.FS == nil {
 		o.FS = vfs.OS()
 	}

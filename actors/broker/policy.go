@@ -17,14 +17,8 @@ import (
 	"github.com/chronik-go/chronik/storage/archive"
 )
 
-// The children of a node read each setting of cluster scope from resources.policy when they need it, and
+// The children of a node read each setting of cluster scope from clusterView.policy when they need it, and
 // never from Options.Config. This file has what cannot work that way: ports that close, and cached values.
-
-func (r *resources) openPolicy() {
-	empty := r.storage.home.Dir.Fresh()
-	r.policy = policy.NewView(r.options.Config, empty, r.current)
-	r.report.Policy, r.listeners.admitted = r.policy, !empty || r.peers == nil
-}
 
 func (r *resources) policySpec() kit.Spec {
 	options := policyactor.Options{

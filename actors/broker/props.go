@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 
@@ -35,21 +36,16 @@ func Props(settings config.Config, options ...Option) *kit.HostProps {
 		change(&o)
 	}
 	configErr := o.configure()
-	if o.Name == "" {
-		o.Name = "broker"
-	}
 	series, subscribers := new(atomic.Int32), new(sync.Map)
 	live := func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
 		run := o // each restart gets a new metrics registry
 		run.complete()
-		starts := &attempts{
-			options: run, actorMetrics: run.registry, fail: fail, series: series, subscribers: subscribers,
-		}
+		starts := &attempts{options: run, fail: fail, series: series, subscribers: subscribers}
 		return run.system(), func(s *kit.System) kit.Spec {
-			return spec(run, func() *Actor {
+			return spec(run.Log, func() kit.Actor {
 				return &Actor{node: starts.newResources(s), attempts: starts, err: configErr}
 			})
 		}
 	}
-	return hostProps(o.Name, live)
+	return hostProps(cmp.Or(o.Name, "broker"), live)
 }

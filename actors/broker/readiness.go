@@ -68,14 +68,12 @@ func logUnready(c *kit.Context, view *clusterView) {
 
 // opened reports whether every local replica has either opened its log or gone offline.
 func opened(table *partition.Table) bool {
-	all := true
-	table.Each(func(topic *partition.Topic) bool {
+	for topic := range table.Each {
 		for _, replica := range topic.Replicas {
 			if replica != nil && replica.Log() == nil && !replica.Offline() {
-				all = false
+				return false
 			}
 		}
-		return all
-	})
-	return all
+	}
+	return true
 }

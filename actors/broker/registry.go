@@ -66,11 +66,10 @@ func (r *resources) prepareRegistry(common admin.Access) (err error) {
 		Listen:  r.options.listen(), Owner: r.events, Log: r.options.Log,
 	}
 	if settings.TLS.Cert != "" {
-		reloader, err := r.security.watchCertificate(tlsfiles.Registry(&r.options.Config))
-		if err != nil {
+		if s.listener.TLS, err = r.security.serverTLS(tlsfiles.Registry(&r.options.Config)); err != nil {
 			return fmt.Errorf("[registry.tls]: %w", err)
 		}
-		s.listener.TLS, s.scheme = reloader.Server(), "https://"
+		s.scheme = "https://"
 	}
 	if r.options.Config.Admin.Registry.URL == "" {
 		r.security.consoleRegistry.BuiltIn = s.transport

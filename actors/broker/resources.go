@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/mirror/progress"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -112,7 +113,9 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	if err := r.joinNetwork(); err != nil {
 		return err
 	}
-	r.openPolicy()
+	isEmpty := r.storage.home.Dir.Fresh()
+	r.policy = policy.NewView(r.options.Config, isEmpty, r.current)
+	r.report.Policy, r.listeners.admitted = r.policy, !isEmpty || r.peers == nil
 	if err := r.prepareReplicas(); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func newSecurity(options *Options, view *clusterView, now func() time.Time, b *b
 }
 
 // secure sets up TLS and SASL for all listeners. Its errors are worded for operators.
-func (s *security) secure(listeners []*kafkaListener) error {
+func (s *security) secure(listeners []*kafkaListener) (err error) {
 	settings := &s.options.Config
 	for _, l := range settings.Listeners {
 		passwords, _ := l.Passwords() // Complete has checked them.
@@ -63,14 +63,11 @@ func (s *security) secure(listeners []*kafkaListener) error {
 		return err
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
-		reloader, err := s.watchCertificate(tlsfiles.Admin(settings))
-		if err != nil {
+		if s.http, err = s.serverTLS(tlsfiles.Admin(settings)); err != nil {
 			return fmt.Errorf("[admin.tls]: %w", err)
 		}
-		s.http = reloader.Server()
 	}
 	if external := settings.Admin.Registry; external.URL != "" {
-		var err error
 		if s.consoleRegistry, err = console.OpenExternalRegistry(external); err != nil {
 			return err
 		}
@@ -85,15 +82,13 @@ func (s *security) secure(listeners []*kafkaListener) error {
 }
 
 // secureListener loads the certificate and creates the SASL authenticator of a listener, if it has them.
-func (s *security) secureListener(l *kafkaListener) error {
+func (s *security) secureListener(l *kafkaListener) (err error) {
 	l.conn = conn.ListenerConfig{Name: l.settings.Name}
 	if l.settings.Encrypted() {
 		t := &l.settings.TLS
-		reloader, err := s.watchCertificate(tlsfiles.Listener(&l.settings))
-		if err != nil {
+		if l.conn.TLS, err = s.serverTLS(tlsfiles.Listener(&l.settings)); err != nil {
 			return err
 		}
-		l.conn.TLS = reloader.Server()
 		if t.Clients != config.NoCertificates {
 			names, err := certs.ParsePrincipalRules(t.Names)
 			if err != nil {
@@ -198,14 +193,15 @@ func listOf(text string) []string {
 	return all
 }
 
-// watchCertificate loads the certificate of a listener, and reloads it on every change until the node stops.
-func (s *security) watchCertificate(endpoint tlsfiles.Endpoint) (*certs.Reloader, error) {
+// serverTLS loads the certificate of a listener, and reloads it on every change until the node stops.
+func (s *security) serverTLS(endpoint tlsfiles.Endpoint) (*tls.Config, error) {
 	endpoint.Options.Log, endpoint.Options.Metrics = s.options.Log, s.metrics
 	reloader, err := certs.Open(endpoint.Files, endpoint.Options)
-	if err == nil {
-		s.certMonitors = append(s.certMonitors, reloader.Monitor)
+	if err != nil {
+		return nil, err
 	}
-	return reloader, err
+	s.certMonitors = append(s.certMonitors, reloader.Monitor)
+	return reloader.Server(), nil
 }
 
 // monitorCAFiles watches the expiry of the CAs with which the node verifies servers. Whether an unusable file

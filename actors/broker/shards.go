@@ -1,17 +1,23 @@
 package broker
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -160,4 +166,66 @@ func (d *nodeStorage) unlock() {
 			unlock()
 		}
 	}
+}
+
+// eraseAfter returns the deadline of deleted records.
+func eraseAfter(options *Options) time.Duration {
+	return cmp.Or(options.Config.Storage.EraseAfter, 24*time.Hour)
+}
+
+// allowHolesAfterUpgrade keeps segments in their old format while a rolling upgrade can be rolled back.
+func (d *nodeStorage) allowHolesAfterUpgrade(current *metadata.Current) {
+	for _, s := range d.shards.All() {
+		s.Shared.AllowHoles(func() bool { return current.Image().Reads(image.PolicyFormat) })
+	}
+}
+
+// keptFolderFinder returns the function that looks for old set-aside folders.
+func (d *nodeStorage) keptFolderFinder(reporter *report.Reporter, options *Options) func() {
+	fsys, age := listingFS{options.FS, d.shards}, eraseAfter(options)
+	return func() {
+		var partitions, others []string
+		for _, s := range d.shards.Working() {
+			partitions, others = append(partitions, s.Topics()), append(others, s.Path(), s.Shared.Store().Dir())
+		}
+		reporter.FindKeptFolders(fsys, age, partitions, others)
+	}
+}
+
+// listingFS lists each folder through the file system of its disk, which does not wait for one that hangs.
+type listingFS struct {
+	vfs.FS
+	shards *shard.Set
+}
+
+func (l listingFS) of(name string) vfs.FS {
+	for _, s := range l.shards.All() {
+		if s.Condition != nil && strings.HasPrefix(name+"/", s.Disk+"/") {
+			return s.FS
+		}
+	}
+	return l.FS
+}
+
+func (l listingFS) List(dir string) ([]string, error) { return l.of(dir).List(dir) }
+
+func (l listingFS) Stat(name string) (vfs.Info, error) { return l.of(name).Stat(name) }
+
+func (d *nodeStorage) sampleDisks() health.Sample {
+	sample := health.Sample{DiskFull: d.home.Space.Low()}
+	for _, s := range d.shards.All() {
+		if s.Condition == nil {
+			sample.Latency = max(sample.Latency, s.Latency.Take())
+		}
+	}
+	for _, shards := range d.further {
+		disk := health.Disk{Failed: shards[0].Failure() != nil}
+		disk.Oldest, disk.Weighted = shards[0].Condition.Waits()
+		for _, s := range shards {
+			disk.Actors = append(disk.Actors, s.Janitor.ID()) // That is the storage actor.
+			disk.Latency = max(disk.Latency, s.Latency.Take())
+		}
+		sample.Disks = append(sample.Disks, disk)
+	}
+	return sample
 }

@@ -93,16 +93,15 @@ func (r *resources) scrubSettings() scrubber.Settings {
 }
 
 func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
-	current := r.current
 	return raftactor.HostSpec(raftactor.Config{
 		WAL: r.storage.home.WAL, Janitor: r.storage.home.Janitor, Log: r.options.Log, Health: r.health,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
 		Network: r.network(services), Lost: r.lost, TailBytes: r.budgets.memory.tails,
 		Damaged: r.storage.damaged, Recopies: &r.report.Recopies,
-		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
+		InMaintenance: func(node int32) bool { return r.current.Image().AvoidsLeading(node) },
 		Salvaged: func(id wal.GroupID) bool {
-			isUnsure := r.storage.shards.Salvaged() || r.peers != nil && metadata.MayHaveGoneBack(current.Image())
-			return isUnsure && !metadata.IsNewGroup(current, id)
+			isUnsure := r.storage.shards.Salvaged() || r.peers != nil && metadata.MayHaveGoneBack(r.current.Image())
+			return isUnsure && !metadata.IsNewGroup(r.current, id)
 		},
 		Skip: r.skipEntry, ReportSkip: r.report.ReportSkip,
 	})

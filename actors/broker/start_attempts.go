@@ -42,12 +42,11 @@ const (
 
 // attempts is the state of a node of Props that outlives a failed start. Other nodes have none.
 type attempts struct {
-	options      Options              // Each attempt replaces their registry, and registers its metrics anew.
-	actorMetrics *prometheus.Registry // those of the kit.System, which all attempts share
-	fail         func(error)
-	series       *atomic.Int32 // the incarnations of these Props since the last one that was stable or stopped
-	born         time.Time
-	subscribers  *sync.Map // by nodeKey, those that an overdue start has left to the next incarnation
+	options     Options // Their registry has the metrics of the kit.System, which all attempts share.
+	fail        func(error)
+	series      *atomic.Int32 // the incarnations of these Props since the last one that was stable or stopped
+	born        time.Time
+	subscribers *sync.Map // by nodeKey, those that an overdue start has left to the next incarnation
 
 	obstacle     error // why the last attempt has failed; nil once the node serves
 	failures     int
@@ -106,11 +105,11 @@ func (s *attempts) takeSubscribers(c *kit.Context) []Subscribe {
 	return subscribers
 }
 
-// newResources returns the resources for one attempt.
+// newResources returns the resources for one attempt, which registers its metrics anew.
 func (s *attempts) newResources(system *kit.System) *resources {
 	options := s.options
 	options.registry = prometheus.NewRegistry()
-	options.registry.MustRegister(s.actorMetrics)
+	options.registry.MustRegister(s.options.registry)
 	return newResources(system, options, s.fail)
 }
 

@@ -80,7 +80,8 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 
 // scheduleRestart sets the backoff of a child that has terminated. An error is fatal to the node.
 func (ch *child) scheduleRestart(c *kit.Context) error {
-	if ch.failing = false; ch.restart == never {
+	ch.failing = false
+	if ch.restart == never {
 		return fmt.Errorf("%s stopped", ch.name)
 	}
 	ch.restarts = cmp.Or(ch.restarts,
@@ -98,7 +99,8 @@ func (ch *child) scheduleRestart(c *kit.Context) error {
 // start groups.
 func (table children) onRebuild(c *kit.Context, m rebuild, isActive bool) error {
 	child := table.named(m.name)
-	switch child.backoff.Stop(); {
+	child.backoff.Stop()
+	switch {
 	case !isActive:
 	case !child.started || isAlive(c, m.name): // The policy has closed or opened this listener meanwhile.
 	case child.restart == withRaft && (table.named(nameRaft).failing || !isAlive(c, nameRaft)):
