@@ -267,7 +267,8 @@ func (b *budgets) openAccount(options *Options, configs func() kafkaconfig.Layer
 	options.registry.MustRegister(b.account)
 }
 
-func (b *budgets) connSettings(limits *config.Limits) conn.Settings {
+func (b *budgets) connSettings(options *Options) conn.Settings {
+	limits := &options.Config.Limits
 	return conn.Settings{
 		MaxRequestBytes: int(limits.RequestBytes), MaxHeldBytes: int64(limits.ConnectionMemory),
 		MaxInFlight: int(limits.Pipeline), MaxIdle: limits.IdleTime,

@@ -174,8 +174,8 @@ func (r *resources) prepareRequests() {
 	r.meterCrossRack(sessions)
 	env := r.env()
 	r.shared = &conn.Shared{
-		Env: env, Budget: budget, Sessions: sessions, Faults: r.options.RequestFaults,
-		Metrics: conn.NewMetrics(r.options.registry, sessions, budget), Settings: r.budgets.connSettings(limits),
+		Env: env, Budget: budget, Sessions: sessions, Settings: r.budgets.connSettings(&r.options),
+		Metrics: conn.NewMetrics(r.options.registry, sessions, budget), Faults: r.options.RequestFaults,
 	}
 	r.report.Account, r.report.Mirrors = account, &progress.Board{Env: env}
 	r.report.DropAbandoned = func() { fetch.DropAbandoned(sessions, env.Now()) }

@@ -219,7 +219,7 @@ func (s *security) monitorCAFiles() {
 }
 
 // openOAuth begins to follow the keys of all token issuers, for the listeners, the admin routes and the
-// console. Without an issuer, s.oauth stays nil.
+// console. Without an issuer, oauth stays nil.
 func (s *security) openOAuth() error {
 	settings, cluster := &s.options.Config, s.view.policy
 	var issuers []login.OAuthOptions
@@ -232,16 +232,15 @@ func (s *security) openOAuth() error {
 		return nil
 	}
 	oauth, err := login.OpenOAuth(issuers...)
-	problems := oauth.Problems
+	s.issuerProblems = oauth.Problems
 	if err != nil {
 		if settings.NeedsTokenIssuers() {
 			return fmt.Errorf("token %w", err)
 		}
 		s.options.Log.Warn().Err(err).Msg("[oauth] cannot be used, so all tokens are refused")
-		problems = func() []string { return []string{"all tokens are refused: " + err.Error()} }
+		s.issuerProblems = func() []string { return []string{"all tokens are refused: " + err.Error()} }
 	}
 	s.oauth = oauth
-	s.issuerProblems = problems
 	return nil
 }
 
