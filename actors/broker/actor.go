@@ -312,7 +312,6 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 	a.node.shared.Env.Quotas.Refresh()
 	a.node.report.NoteImage()
-	a.maintenance.watch(c, a.phase)
 	a.startup.caughtUp = a.startup.caughtUp || m.CaughtUp
 	a.maybeElect(c, m.Image)
 }

@@ -54,7 +54,7 @@ func (s *controlledShutdown) isAsked() bool { return s.state != notAsked }
 
 func (s *controlledShutdown) isUnderWay() bool { return s.state == draining || s.state == childrenStop }
 
-// receiveShutdown handles the messages that stop the node, and that end the maintenance of a stop.
+// receiveShutdown handles the messages that stop the node.
 func (a *Actor) receiveShutdown(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Stop:
@@ -67,8 +67,6 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 		a.application.onFlushed(c, m)
 	case kafkaclient.Continuation:
 		m(c)
-	case checkMaintenance:
-		a.maintenance.onCheck(c, a.phase)
 	case lingered:
 		a.tellOwner()
 	default:

@@ -23,7 +23,7 @@
 //	          link.Refused, policyactor.Changed, rebuild, Send, describeEndpoint,
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
-//	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming,
+//	          retryTopic, maintenanceBegun, registryserver.Bound, link.Incoming,
 //	          resync.Tick, *health.RestartError, nextAttempt, link.Up, link.Down
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,

@@ -16,19 +16,15 @@ import (
 // shutdown until it has caught up after the next start. The node asks for both changes itself, since the
 // script of a package and the hook of a pod have no credentials, and do not run when the node returns.
 type restartMaintenance struct {
-	view      *clusterView
-	report    *report.Reporter
-	scheduled bool // a checkMaintenance is under way
+	view   *clusterView
+	report *report.Reporter
 }
 
-// maintenanceTime bounds the wait for the controller, and is the pause between two checks.
+// maintenanceTime bounds the wait for the controller.
 const maintenanceTime = time.Second
 
 // maintenanceBegun is the controller's answer to begin.
 type maintenanceBegun struct{ err error }
-
-// checkMaintenance is the timer message that ends the maintenance if the node has caught up.
-type checkMaintenance struct{}
 
 // begin is step 0 of a controlled shutdown, and reports whether a maintenanceBegun follows. It never raises
 // the metadata format, because the node may be stopping for a rollback to its older version.
@@ -41,28 +37,16 @@ func (m *restartMaintenance) begin(c *kit.Context, within time.Duration) bool {
 	return true
 }
 
-// watch schedules the next check if the maintenance has yet to end, and reports whether that is so. It
-// ignores the setting, which may have been turned off during the restart.
-func (m *restartMaintenance) watch(c *kit.Context, now phase) (awaitsEnd bool) {
-	own := m.view.current.Image().Broker(m.view.self)
-	awaitsEnd = own != nil && own.ForRestart && now <= serving
-	if awaitsEnd && !m.scheduled {
-		m.scheduled = true
-		c.After(maintenanceTime, checkMaintenance{})
-	}
-	return awaitsEnd
-}
-
-// onCheck waits for at most reconciler.repair_after, so that one replica which never catches up does not keep
-// the node from leading all others.
-func (m *restartMaintenance) onCheck(c *kit.Context, now phase) {
-	m.scheduled = false
-	if !m.watch(c, now) || now != serving {
+// maybeEnd runs at each tick of a node that serves. It ignores the setting, which may have been turned off
+// during the restart. It waits for at most reconciler.repair_after, so that one replica which never catches
+// up does not keep the node from leading all others.
+func (m *restartMaintenance) maybeEnd(c *kit.Context) {
+	if own := m.view.current.Image().Broker(m.view.self); own == nil || !own.ForRestart {
 		return
 	}
 	overdue := c.Now().Sub(m.report.Begun) >= m.view.policy.Config().Reconciler.RepairAfter
 	if overdue || admin.CheckCaughtUp(m.report.Status(), m.report.Cluster()) == nil {
-		m.submit(c, false, maintenanceTime, func(error) {}) // The next check repeats a failed request.
+		m.submit(c, false, maintenanceTime, func(error) {}) // The next tick repeats a failed request.
 	}
 }
 

@@ -38,6 +38,7 @@ func (a *Actor) onResync(c *kit.Context) {
 		a.recovery.checkRecovered(c)
 		a.recovery.checkCopy(c)
 		a.recovery.reportLosses(c)
+		a.maintenance.maybeEnd(c)
 	}
 	if a.startup.resynced || a.phase > serving || !isAlive(c, nameRaft) || !isAlive(c, nameMetadata) {
 		return
