@@ -253,9 +253,9 @@ func TestAChangeThatGoesOnIsOneEvent(t *testing.T) {
 	got := make(chan any, 10)
 	note := changes.Auditor(audit.NewRecorder(kit.AddressFor("audit", func(message any) { got <- message })), system.Now)
 	for range 3 {
-		note(admin.Caller{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, fmt.Errorf("%w: wait", admin.ErrUnderWay))
+		note(admin.Caller{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}.Action().Audit, fmt.Errorf("%w: wait", admin.ErrUnderWay))
 	}
-	note(admin.Caller{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, nil)
+	note(admin.Caller{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}.Action().Audit, nil)
 	if len(got) != 2 {
 		t.Errorf("got %d events, want the beginning and the end", len(got))
 	}

@@ -44,7 +44,7 @@ func (f fakeCluster) serve(t *testing.T) (file string) {
 			return admin.Status{NodeID: 2, ClusterID: "kx", Controller: 3, Topics: 4, Partitions: 30, UptimeSeconds: 90}
 		},
 		Cluster: f.status,
-		Change:  func(_ context.Context, change any) error { return f.change(change) },
+		Change:  func(_ context.Context, change admin.Change) error { return f.change(change) },
 	}))
 	address := kittest.Expect[admin.Opened](t, owner, 30*time.Second).Addr.String()
 	return configFile(t, fmt.Sprintf("node_id = 2\nbind.metrics = %q\nadmin.api_key = %q\n", address, testKey))

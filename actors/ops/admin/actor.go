@@ -56,7 +56,7 @@ type Options struct {
 	// Change performs a change such as AddNode, RemoveNode, Maintenance or Rebalance, on whichever node is
 	// responsible. It returns ErrUnderWay if the change continues in the background, or the reason why it is
 	// not possible. The same change may be requested again. If Change is nil, its routes are not served.
-	Change func(ctx context.Context, change any) error
+	Change func(ctx context.Context, change Change) error
 	// Settings, ChangeSetting and Expiring serve /admin/settings. They are all nil, or none is.
 	Settings      func() (ClusterSettings, error)
 	ChangeSetting func(context.Context, ChangeSetting, CallerAccess) (SettingChanged, error)
@@ -65,7 +65,7 @@ type Options struct {
 	// The error says why there is no job, or why it has failed. If Job is nil, its routes are not served.
 	Job func(ctx context.Context, request any) (Job, error)
 	// Audit records the caller and the outcome of a change in the audit log. It may be nil.
-	Audit func(by Caller, change any, err error)
+	Audit func(by Caller, text AuditText, err error)
 	// Link returns the peer link over which requests are relayed to a node. It is nil if there are no peers.
 	Link func(node int32) kit.Address
 	// Pages is the console, which serves every path that has no route. It may be nil.

@@ -59,9 +59,11 @@ type Job struct {
 	Result  any    `json:"result,omitempty"` // see actors/ops/backup/jobs
 }
 
+func auditedJob(action string) AuditText { return AuditText{Action: action, BeginsJob: true} }
+
 func writeBackup(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		o.Audit(auditCaller(r), Backup{}, o.respondWithJob(w, r, Backup{}))
+		o.Audit(auditCaller(r), auditedJob("Backup"), o.respondWithJob(w, r, Backup{}))
 	}
 }
 
@@ -91,7 +93,7 @@ func removeOrphans(o Options) http.HandlerFunc {
 		case request.Digest == "":
 			writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
 		default:
-			o.Audit(auditCaller(r), request, o.respondWithJob(w, r, request))
+			o.Audit(auditCaller(r), auditedJob("RemoveOrphans"), o.respondWithJob(w, r, request))
 		}
 	}
 }
@@ -126,7 +128,7 @@ func restore(o Options) http.HandlerFunc {
 			starter = o.keepingAccess(r)
 		}
 		if err := starter.respondWithJob(w, r, request); !request.DryRun {
-			o.Audit(auditCaller(r), request, err)
+			o.Audit(auditCaller(r), auditedJob("Restore"), err)
 		}
 	}
 }

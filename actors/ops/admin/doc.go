@@ -16,20 +16,15 @@
 //
 // routes.go has the table of all routes, each with its permission; docs/reference/http-api.md shows it. With
 // the parameter node, a GET or a change that the table marks is relayed: GET /admin/tree?node=3 goes over the
-// link to node 3, whose own listener may be open to its machine only. Changes take these bodies:
+// link to node 3, whose own listener may be open to its machine only.
 //
-//	POST /admin/add-node      {"node_id": 4, "kafka_addr": "d:9092", "raft_addr": "d:5001"}
-//	POST /admin/remove-node   {"node_id": 4, "force": false}; 202 until the node has left.
-//	                          With force it also names the partitions that lost records with the node
-//	POST /admin/maintenance   {"node_id": 4, "on": true}; intents.go has this and the related changes
-//	POST /admin/acknowledge   {"through": 812} removes the reports of loss up to that id
-//	POST /admin/rebalance     spreads replicas and leaders evenly
-//	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
-//	POST /admin/add-replicas  does that for the topics that it names
+// actions.go declares each change of the cluster once: its body, route, permission, audit text and request to
+// the controller. The broker, the admin client, the console and the command line read that declaration; see
+// Change. These changes have responses of their own:
+//
 //	POST /admin/clients/kill  {"user": "ann"} closes connections, and answers with them; see KillClients
 //	POST /admin/scrub         begins a scrub pass on one node, and answers with a ScrubReport
 //	POST /admin/settings      {"key": "log.retention_time", "value": "30d"}; see ChangeSetting
-//	POST /admin/found         {"without": [3]} bootstraps a new cluster although some of its nodes are missing
 //
 // Backups and restores are jobs of the node that receives the request. The response is a Job: 202 with its id
 // while it runs, then 200 with its result, or 409.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -47,6 +48,12 @@ func (k KillClients) Matches(c Client) bool {
 	return want.Addr() == got.Addr() && (want.Port() == 0 || want.Port() == got.Port())
 }
 
+func (k KillClients) audit() AuditText {
+	selected := slices.DeleteFunc([]string{"USER:" + k.User, "CLIENT:" + k.ClientID, "HOST:" + k.Address},
+		func(resource string) bool { _, name, _ := strings.Cut(resource, ":"); return name == "" })
+	return audited("KillClients", selected...)
+}
+
 // parseAddress returns an address in one spelling, with port 0 if it has no port. The result is invalid if
 // the text is no address.
 func parseAddress(text string) netip.AddrPort {
@@ -72,7 +79,7 @@ func killClients(o Options) http.HandlerFunc {
 		ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 		defer cancel()
 		closed, err := o.Kill(ctx, selection)
-		o.Audit(auditCaller(r), selection, err)
+		o.Audit(auditCaller(r), selection.audit(), err)
 		if err != nil {
 			writeJSON(w, http.StatusGatewayTimeout, Changed{Message: err.Error()})
 			return

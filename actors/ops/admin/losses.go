@@ -1,34 +1,10 @@
 package admin
 
 import (
-	"errors"
 	"fmt"
-	"net/http"
 
 	"github.com/chronik-go/chronik/actors/events"
 )
-
-// Acknowledge removes reports of loss. It names the last one that the caller has read, so that none goes
-// unseen.
-type Acknowledge struct {
-	Through uint64 `json:"through"`
-}
-
-func (m Acknowledge) check() error {
-	if m.Through == 0 {
-		return errors.New("through: is missing; it is the id of a report in the losses of /admin/status")
-	}
-	return nil
-}
-
-func acknowledge(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var request Acknowledge
-		if read(w, r, &request) {
-			o.answer(w, r, request, nil, fmt.Sprintf("the reports of loss up to %d are acknowledged", request.Through))
-		}
-	}
-}
 
 // LastLoss returns the id of the newest report of loss, or 0 if there is none.
 func (s *Status) LastLoss() uint64 {

@@ -28,7 +28,7 @@ func post(h http.Handler, path, body string) *httptest.ResponseRecorder {
 func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 	o := options()
 	var got any
-	o.Change = func(_ context.Context, change any) error { got = change; return nil }
+	o.Change = func(_ context.Context, change Change) error { got = change; return nil }
 	h := newHandler(o)
 	for _, test := range []struct {
 		path, body, message string
@@ -66,13 +66,13 @@ func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 func TestWhoAsksForAChangeIsTold(t *testing.T) {
 	o := options()
 	failed, told := errors.New("no such node"), []any{}
-	o.Change = func(context.Context, any) error { return failed }
-	o.Audit = func(by Caller, change any, err error) { told = append(told, by, change, err) }
+	o.Change = func(context.Context, Change) error { return failed }
+	o.Audit = func(by Caller, text AuditText, err error) { told = append(told, by, text, err) }
 	post(newHandler(o), "/admin/remove-node", `{"node_id": 4}`)
 	o.APIKey = "key"
 	post(newHandler(o), "/admin/remove-node", `{"node_id": 5}`)
 	here := Caller{Host: "127.0.0.1"}
-	want := []any{here, RemoveNode{ID: 4}, failed}
+	want := []any{here, audited("RemoveNode", "BROKER:4"), failed}
 	if !reflect.DeepEqual(told, want) {
 		t.Errorf("got %v, want %v", told, want)
 	}
@@ -82,14 +82,14 @@ func TestWhoAsksForAChangeIsTold(t *testing.T) {
 	if err != nil || answer.StatusCode != http.StatusConflict {
 		t.Fatalf("got %+v, %v, want that the change has failed", answer, err)
 	}
-	if want := []any{Caller{"192.0.2.1", "User:ann"}, Rebalance{}, failed}; !reflect.DeepEqual(told, want) {
+	if want := []any{Caller{"192.0.2.1", "User:ann"}, audited("Rebalance"), failed}; !reflect.DeepEqual(told, want) {
 		t.Errorf("got %v, want %v", told, want)
 	}
 }
 
 func TestAChangeThatCannotBeReadIsRefused(t *testing.T) {
 	o := options()
-	o.Change = func(_ context.Context, change any) error { return fmt.Errorf("got %+v", change) }
+	o.Change = func(_ context.Context, change Change) error { return fmt.Errorf("got %+v", change) }
 	h := newHandler(o)
 	for body, want := range map[string]string{
 		"":                                      "EOF",
@@ -135,7 +135,7 @@ func TestHowAChangeWentIsInTheStatus(t *testing.T) {
 		{errors.New("node 4 is not registered"), http.StatusConflict, false, "node 4 is not registered"},
 	} {
 		o := options()
-		o.Change = func(context.Context, any) error { return test.err }
+		o.Change = func(context.Context, Change) error { return test.err }
 		w := post(newHandler(o), "/admin/remove-node", `{"node_id": 4}`)
 		var answer Changed
 		if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
@@ -151,7 +151,7 @@ func TestHowAChangeWentIsInTheStatus(t *testing.T) {
 func TestAChangeThatGetsNoAnswerEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options()
-		o.Change = func(ctx context.Context, _ any) error { <-ctx.Done(); return ctx.Err() }
+		o.Change = func(ctx context.Context, _ Change) error { <-ctx.Done(); return ctx.Err() }
 		begun := time.Now()
 		w := post(newHandler(o), "/admin/rebalance", "")
 		if w.Code != http.StatusGatewayTimeout || time.Since(begun) != changeTimeout {
@@ -162,7 +162,7 @@ func TestAChangeThatGetsNoAnswerEnds(t *testing.T) {
 
 func TestAPageOfAnotherSiteChangesNothing(t *testing.T) {
 	o := options()
-	o.Change = func(context.Context, any) error { t.Error("the change was made"); return nil }
+	o.Change = func(context.Context, Change) error { t.Error("the change was made"); return nil }
 	r := httptest.NewRequest("POST", "/admin/rebalance", nil)
 	r.Host = "localhost:10001"
 	r.RemoteAddr = "127.0.0.1:5"
@@ -236,7 +236,7 @@ func TestStatusHoldsTheCluster(t *testing.T) {
 
 func TestAnIntentWithoutItsValueIsRefused(t *testing.T) {
 	o := options()
-	o.Change = func(_ context.Context, change any) error { t.Errorf("got %+v", change); return nil }
+	o.Change = func(_ context.Context, change Change) error { t.Errorf("got %+v", change); return nil }
 	for _, path := range []string{"/admin/maintenance", "/admin/automatic-moves", "/admin/cancel-removal"} {
 		if w := post(newHandler(o), path, "{}"); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "is missing") {
 			t.Errorf("%s: got %d %s", path, w.Code, w.Body)

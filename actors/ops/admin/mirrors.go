@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -38,7 +39,8 @@ func addMirror(o Options) http.HandlerFunc {
 			err = errors.New("refused")
 		}
 		if !request.DryRun {
-			o.Audit(auditCaller(r), request, err)
+			source := "SOURCE:" + strings.Join(request.Seeds, ",")
+			o.Audit(auditCaller(r), audited("AddMirror", "MIRROR:"+request.Name, source), err)
 		}
 	}
 }
@@ -50,9 +52,20 @@ func changeMirror(o Options) http.HandlerFunc {
 			return
 		}
 		if _, err := o.respondOnMirrors(w, r, request); !request.DryRun && request.Action != api.Check {
-			o.Audit(auditCaller(r), request, err)
+			o.Audit(auditCaller(r), auditedMirrorChange(request), err)
 		}
 	}
+}
+
+func auditedMirrorChange(change api.Change) AuditText {
+	details := []string{"MIRROR:" + change.Name, "ACTION:" + string(change.Action)}
+	if change.Drill {
+		details = append(details, "MODE:drill")
+	}
+	if change.Consistent {
+		details = append(details, "MODE:consistent")
+	}
+	return audited("ChangeMirror", append(details, resources("TOPIC:", change.Topics)...)...)
 }
 
 func readSource(o Options) http.HandlerFunc {

@@ -75,7 +75,7 @@ func TestPagesOfOtherNodesAreShown(t *testing.T) {
 // A node makes a change for another one only if the table marks the route as relayed.
 func TestChangesAreNotPassedOn(t *testing.T) {
 	o := options()
-	o.Change = func(context.Context, any) error { t.Error("a change was made"); return nil }
+	o.Change = func(context.Context, Change) error { t.Error("a change was made"); return nil }
 	s, answers := newServer(o), make(chan link.Answer, 1)
 	s.onIncoming(link.Incoming{
 		Body: []byte("POST /admin/rebalance HTTP/1.1\r\nHost: node\r\n\r\n"), Timeout: time.Minute,

@@ -67,9 +67,6 @@ type RequestFaults struct {
 	Down   []int32             `json:"down,omitempty"` // the nodes that were left out
 }
 
-// RemoveRequestFault is the audited form of a removal.
-type RemoveRequestFault struct{ Name string }
-
 // faultName is the form of a name, which has to be a part of a path.
 var faultName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
 

@@ -151,7 +151,7 @@ func (o *Options) callFaults(r *http.Request, node int32, call faultCall,
 		if err != nil {
 			return nil, &faultRefusal{http.StatusBadRequest, err.Error()}
 		}
-		o.Audit(auditCaller(r), call.fault, nil)
+		o.Audit(auditCaller(r), audited("RequestFault", "FAULT:"+call.fault.Name), nil)
 	}
 	var faults []ArmedRequestFault
 	for _, status := range o.RequestFaults.List() {
@@ -161,7 +161,7 @@ func (o *Options) callFaults(r *http.Request, node int32, call faultCall,
 		}
 		if faults = append(faults, armed); call.method == http.MethodDelete {
 			o.RequestFaults.Remove(status.ID)
-			o.Audit(auditCaller(r), RemoveRequestFault{armed.Name}, nil)
+			o.Audit(auditCaller(r), audited("RemoveRequestFault", "FAULT:"+armed.Name), nil)
 		}
 	}
 	return faults, nil

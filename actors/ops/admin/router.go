@@ -15,7 +15,7 @@ func newHandler(options Options) http.Handler { return newRouter(options, table)
 // newRouter puts the permission check before each route. It panics if a route declares no permission.
 func newRouter(options Options, routes []Route) http.Handler {
 	if options.Audit == nil {
-		options.Audit = func(Caller, any, error) {}
+		options.Audit = func(Caller, AuditText, error) {}
 	}
 	options.Access.pending = new(pendingLogins)
 	options.Access.restore = new(atomic.Pointer[restoreAccess])

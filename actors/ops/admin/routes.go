@@ -65,8 +65,8 @@ func (r Route) forBootstrap() Route { r.bootstrap = true; return r }
 // Table returns all routes, including those that a node serves only with certain settings.
 func Table() []Route { return slices.Clone(table) }
 
-// table is the only place where a handler gets a path, so none is served without a permission.
-var table = []Route{
+// table, with actions, is the only place where a handler gets a path, so none is served without a permission.
+var table = slices.Concat([]Route{
 	route("GET /{$}", public, index, "a list of routes; browsers get the console"),
 	route("GET /healthz", public, healthz, "200 unless the node hangs and needs a restart"),
 	route("GET /readyz", public, readyz, "200 when Kafka clients are served, else 503 and the reason"),
@@ -102,26 +102,7 @@ var table = []Route{
 	route("POST /admin/settings", alterCluster, changeSetting, "`config set`, `config unset`").when(hasSettings),
 	route("GET /admin/settings/expiring", alterCluster, countExpiring,
 		"the node's records beyond a default retention of `ms` or `bytes`").when(hasSettings),
-
-	route("POST /admin/add-node", alterCluster, addNode, "`cluster add-node`").when(hasChanges),
-	route("POST /admin/remove-node", alterCluster, removeNode, "`cluster remove-node`").when(hasChanges),
-	route("POST /admin/cancel-removal", alterCluster, cancelRemoval, "`cluster remove-node --cancel`").
-		when(hasChanges),
-	route("POST /admin/maintenance", alterCluster, setMaintenance, "`cluster maintenance`").when(hasChanges),
-	route("POST /admin/automatic-moves", alterCluster, setAutomaticMoves, "`cluster automatic-moves`").
-		when(hasChanges),
-	route("POST /admin/acknowledge", alterCluster, acknowledge, "`cluster acknowledge`").when(hasChanges),
-	route("POST /admin/disks/give-up", alterCluster, giveUpDisk, "`disk give-up`, on one node").
-		when(hasChanges).relayed(),
-	route("POST /admin/rebalance", alterCluster, rebalance, "`cluster rebalance`").when(hasChanges),
-	route("POST /admin/rebalance/keep-manual", alterCluster, rebalanceKeepingManual,
-		"`cluster rebalance --keep-manual`").when(hasChanges),
-	route("POST /admin/raise-copies", alterCluster, addReplicas, "`cluster add-replicas`").when(hasChanges),
-	route("POST /admin/add-replicas", alterCluster, addReplicasToTopics, "`cluster add-replicas TOPIC`").
-		when(hasChanges),
-	route("POST /admin/found", alterCluster, bootstrapCluster, "`cluster bootstrap`").
-		when(hasChanges).forBootstrap(),
-
+}, actions, []Route{
 	// Jobs that only read need Alter too: they cause requests to the bucket, and all results share one route.
 	route("POST /admin/backup", alterCluster, writeBackup, "`backup`, as a job").when(hasJobs),
 	route("GET /admin/backups", alterCluster, listBackups, "`backup list`, as a job").when(hasJobs),
@@ -159,7 +140,7 @@ var table = []Route{
 	route("GET /debug/pprof/profile", profile, fixed(profiles.CPU), "a CPU profile").when(hasPprof),
 	route("GET /debug/pprof/symbol", profile, fixed(profiles.Symbols), "names of functions").when(hasPprof),
 	route("GET /debug/pprof/trace", profile, fixed(profiles.Trace), "an execution trace").when(hasPprof),
-}
+})
 
 func hasChanges(o Options) bool  { return o.Change != nil }
 func hasSettings(o Options) bool { return o.Settings != nil }

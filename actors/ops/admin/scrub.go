@@ -6,9 +6,6 @@ import (
 	"time"
 )
 
-// StartScrub is the change of POST /admin/scrub, for the audit log.
-type StartScrub struct{ Node int32 }
-
 // ScrubStatus describes the scrubber of one node. Its passes are numbered from 1.
 type ScrubStatus struct {
 	LastPass time.Time `json:"last_pass,omitzero"` // when the last full pass ended
@@ -42,9 +39,8 @@ func startScrub(o Options) http.HandlerFunc {
 		if r.ContentLength != 0 && !read(w, r, &struct{}{}) {
 			return
 		}
-		if o.StartScrub(); o.Audit != nil {
-			o.Audit(auditCaller(r), StartScrub{Node: o.Status().NodeID}, nil)
-		}
+		o.StartScrub()
+		o.Audit(auditCaller(r), audited("StartScrub", brokerResource(o.Status().NodeID)), nil)
 		writeJSON(w, http.StatusOK, o.Scrub())
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/request"
@@ -123,7 +124,7 @@ func changeSetting(o Options) http.HandlerFunc {
 		result, err := o.ChangeSetting(ctx, change, o.callerAccess(r))
 		// An invalid change is not audited, since its value may be a secret that was given for the wrong key.
 		if result.After.Key != "" && !change.DryRun && !errors.Is(err, ErrUnconfirmed) {
-			o.Audit(auditCaller(r), AuditedSetting{change.Unset, result.Before, result.After}, err)
+			o.Audit(auditCaller(r), result.audit(change), err)
 		}
 		var status int
 		status, result.Message = result.outcome(change, err)
@@ -132,10 +133,14 @@ func changeSetting(o Options) http.HandlerFunc {
 	}
 }
 
-// AuditedSetting is what Options.Audit gets for a ChangeSetting.
-type AuditedSetting struct {
-	Unset         bool
-	Before, After ClusterSetting
+// audit gives each super user a resource of its own, because the audit log cuts long texts.
+func (c SettingChanged) audit(change ChangeSetting) AuditText {
+	values := slices.Concat([]string{"SETTING:" + c.After.Name()},
+		resources("OLD:", strings.Split(c.Before.Value, ";")), resources("NEW:", strings.Split(c.After.Value, ";")))
+	if change.Unset {
+		return audited("UnsetSetting", values...)
+	}
+	return audited("SetSetting", values...)
 }
 
 func (c SettingChanged) outcome(change ChangeSetting, err error) (status int, message string) {

@@ -29,7 +29,7 @@ type Admission struct {
 	dir        *datadir.Dir
 	peers      *link.Peers
 	changer    *Changer
-	audit      func(by admin.Caller, change any, err error)
+	audit      func(admin.Caller, admin.AuditText, error)
 	kubernetes config.Kubernetes
 }
 
@@ -131,11 +131,12 @@ func (p *Admission) Discover(m server.Discovery) ([]byte, error) {
 
 // announce does what cluster add-node does, without waiting: the new node asks until it is expected.
 func (p *Admission) announce(node admin.AddNode, host string) {
+	action := node.Action()
 	p.changer.metadata.Tell(metadata.Submit{
-		Request: controller.ExpectBroker{ID: node.ID, Raft: node.Raft, Kafka: node.Kafka},
+		Request: action.Request,
 		ReplyTo: kit.AddressFor("join", func(message any) {
 			if submitted, is := message.(metadata.Submitted); is {
-				p.audit(admin.Caller{Host: host}, node, submitted.Err)
+				p.audit(admin.Caller{Host: host}, action.Audit, submitted.Err)
 			}
 		}),
 	})
@@ -182,24 +183,24 @@ func (p *Admission) scale(m server.Discovery, receiver discovery.Receiver, pods 
 func (p *Admission) submit(by admin.Caller, steps discovery.ScaleSteps) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), scaleTimeout)
 	defer cancel()
-	submit := func(request, audited any) {
+	submit := func(action admin.Action) {
 		if err == nil {
-			err = p.changer.submit(ctx, request)
-			p.audit(by, audited, err)
+			err = p.changer.submit(ctx, action.Request)
+			p.audit(by, action.Audit, err)
 		}
 	}
 	for _, id := range steps.Keep {
-		submit(controller.CancelDrain{Broker: id}, admin.CancelRemoval{ID: id})
+		submit(admin.CancelRemoval{ID: id}.Action())
 	}
 	for _, id := range steps.Announce {
-		submit(controller.ExpectBroker{ID: id, Raft: p.kubernetes.RaftAddress(id)}, admin.AddNode{ID: id})
+		submit(admin.AddNode{ID: id, Raft: p.kubernetes.RaftAddress(id)}.Action())
 	}
 	for _, id := range steps.Remove {
+		removal := admin.RemoveNode{ID: id}.Action()
 		if p.current.Image().Broker(id) == nil {
-			submit(controller.UnregisterBroker{ID: id}, admin.RemoveNode{ID: id})
-		} else {
-			submit(controller.Drain{Broker: id}, admin.RemoveNode{ID: id})
+			removal.Request = controller.UnregisterBroker{ID: id}
 		}
+		submit(removal)
 	}
 	return err
 }

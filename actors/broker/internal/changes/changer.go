@@ -12,7 +12,6 @@ import (
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
 )
@@ -44,53 +43,42 @@ func New(system *kit.System, node *report.Reporter, metadata, reconciler, partit
 	return c
 }
 
-// Change carries out a request of the admin API, such as admin.AddNode.
-func (c *Changer) Change(ctx context.Context, change any) error {
-	switch m := change.(type) { // A standalone node can lose data too, and may have several disks.
-	case admin.Acknowledge:
-		return c.submit(ctx, controller.AcknowledgeLosses(m.Through))
-	case admin.GiveUpDisk:
-		return c.giveUp(ctx, m)
-	case admin.AutomaticMoves:
-		if c.report.Reconciles() {
-			return c.setAutomaticMoves(ctx, *m.On)
-		}
-		return fmt.Errorf("%w; before it gets further disks, set reconciler.automatic_moves", errStandalone)
-	case admin.Rebalance:
-		if c.report.Reconciles() {
-			return c.submit(ctx, controller.Rebalance{KeepManual: m.KeepManual})
-		}
-	}
-	if c.report.Peers == nil {
+// Change carries out a request of the admin API. A change has a case here only if it takes more than
+// submitting the request of its admin.Action.
+func (c *Changer) Change(ctx context.Context, change admin.Change) error {
+	action := change.Action()
+	if c.report.Peers == nil && !action.Standalone {
 		return errStandalone
 	}
 	switch m := change.(type) {
-	case admin.AddNode:
-		return c.submit(ctx, controller.ExpectBroker{ID: m.ID, Raft: m.Raft, Kafka: m.Kafka})
+	case admin.GiveUpDisk:
+		return c.giveUp(ctx, m)
+	case admin.AutomaticMoves:
+		return c.setAutomaticMoves(ctx, m)
+	case admin.Rebalance:
+		if !c.report.Reconciles() {
+			return errStandalone
+		}
 	case admin.RemoveNode:
 		return c.remove(ctx, m)
-	case admin.CancelRemoval:
-		return c.submit(ctx, controller.CancelDrain{Broker: m.ID})
 	case admin.Maintenance:
-		return c.setMaintenance(ctx, *m.ID, *m.On)
+		return c.setMaintenance(ctx, m)
 	case admin.Bootstrap:
 		accepted, err := kit.Ask[metadata.BootstrapAccepted](ctx, c.system, c.metadata,
 			func(replyTo kit.Address) any {
 				return metadata.Bootstrap{Without: m.Without, ReplyTo: replyTo}
 			})
 		return errors.Join(err, accepted.Err)
-	case admin.AddReplicas:
-		return c.submit(ctx, controller.AddReplicas{Topics: m.Topics})
 	}
-	return fmt.Errorf("unknown kind of change %T", change)
+	return c.submit(ctx, action.Request)
 }
 
-func (c *Changer) setMaintenance(ctx context.Context, id int32, on bool) error {
-	request := controller.SetMaintenance{Broker: id, On: on}
+func (c *Changer) setMaintenance(ctx context.Context, m admin.Maintenance) error {
+	request, id := m.Action().Request, *m.ID
 	if c.isStalled() {
 		return c.submitAtPeers(ctx, request)
 	}
-	if err := c.submit(ctx, request); err != nil || !on {
+	if err := c.submit(ctx, request); err != nil || !*m.On {
 		return err
 	}
 	if left := c.report.NodeProgress(c.current.Image(), id).Transferable; left > 0 {
@@ -101,16 +89,19 @@ func (c *Changer) setMaintenance(ctx context.Context, id int32, on bool) error {
 }
 
 // setAutomaticMoves stores the switch, unless the controller's setting would override it.
-func (c *Changer) setAutomaticMoves(ctx context.Context, on bool) error {
+func (c *Changer) setAutomaticMoves(ctx context.Context, m admin.AutomaticMoves) error {
+	if !c.report.Reconciles() {
+		return fmt.Errorf("%w; before it gets further disks, set reconciler.automatic_moves", errStandalone)
+	}
 	switch plan, err := c.describe(ctx, false); {
 	case errors.Is(err, reconciler.ErrOldController), plan.Automatic == reconciler.MovesUndecided:
 	case err != nil:
 		return err
-	case plan.Configured && on != (plan.Automatic == reconciler.MovesOn):
+	case plan.Configured && *m.On != (plan.Automatic == reconciler.MovesOn):
 		return fmt.Errorf("automatic moves stay %s, because reconciler.automatic_moves says so on node %d, "+
 			"the controller; change or remove that setting on all nodes", plan.Automatic, plan.Controller)
 	}
-	return c.submit(ctx, controller.SetAutomaticMoves{On: on})
+	return c.submit(ctx, m.Action().Request)
 }
 
 // submit sends a request to the controller, and returns once the images of all healthy nodes have the result.

@@ -1,7 +1,6 @@
 package changes
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -16,8 +15,6 @@ import (
 )
 
 const (
-	// defaultSilence is how long a broker must have been unreachable before it is force-removed, by default.
-	defaultSilence = time.Minute
 	// A request waits for up to unregisterTime for a node that has nothing to move, and looks every
 	// unregisterPoll.
 	unregisterTime = 3 * time.Second
@@ -57,11 +54,8 @@ func (c *Changer) hasLeftItself(id int32) bool {
 func (c *Changer) remove(ctx context.Context, m admin.RemoveNode) error {
 	ctx, cancel := c.concerning(ctx, m.ID)
 	defer cancel()
-	drain := controller.Drain{Broker: m.ID, FewerReplicas: m.Force || m.FewerReplicas}
-	if m.Force {
-		drain.ForceAfter = cmp.Or(time.Duration(m.SilenceMs)*time.Millisecond, defaultSilence)
-	}
-	var request any = drain
+	drain := m.Action().Request
+	request := drain
 	before := c.current.Image().Broker(m.ID)
 	if before == nil { // it is only expected, or has left
 		request = controller.UnregisterBroker{ID: m.ID}

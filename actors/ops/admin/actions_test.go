@@ -1,0 +1,94 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+)
+
+type actionExample struct {
+	change  Change
+	audit   string // the action and its resources
+	request any
+}
+
+// actionExamples has at least one line for each route in actions.
+var actionExamples = []actionExample{
+	{AddNode{ID: 4, Kafka: "d:1", Raft: "d:2"}, "AddNode BROKER:4", controller.ExpectBroker{ID: 4, Kafka: "d:1", Raft: "d:2"}},
+	{RemoveNode{ID: 4, SilenceMs: 5}, "RemoveNode BROKER:4", controller.Drain{Broker: 4}},
+	{RemoveNode{ID: 4, FewerReplicas: true}, "RemoveNode BROKER:4", controller.Drain{Broker: 4, FewerReplicas: true}},
+	{RemoveNode{ID: 4, Force: true}, "RemoveNode BROKER:4", controller.Drain{Broker: 4, FewerReplicas: true, ForceAfter: time.Minute}},
+	{RemoveNode{ID: 4, Force: true, SilenceMs: 1000}, "RemoveNode BROKER:4", controller.Drain{Broker: 4, FewerReplicas: true, ForceAfter: time.Second}},
+	{CancelRemoval{ID: 4}, "CancelRemoval BROKER:4", controller.CancelDrain{Broker: 4}},
+	{Maintenance{On: new(true)}, "MaintenanceOn BROKER:7", controller.SetMaintenance{Broker: 7, On: true}},
+	{Maintenance{ID: new(int32(4)), On: new(false)}, "MaintenanceOff BROKER:4", controller.SetMaintenance{Broker: 4}},
+	{AutomaticMoves{On: new(true)}, "AutomaticMovesOn", controller.SetAutomaticMoves{On: true}},
+	{AutomaticMoves{On: new(false)}, "AutomaticMovesOff", controller.SetAutomaticMoves{}},
+	{Acknowledge{Through: 8}, "Acknowledge LOSS:8", controller.AcknowledgeLosses(8)},
+	{GiveUpDisk{Dir: "/disk2"}, "GiveUpDisk DISK:/disk2", nil},
+	{Rebalance{}, "Rebalance", controller.Rebalance{}},
+	{Rebalance{KeepManual: true}, "Rebalance", controller.Rebalance{KeepManual: true}},
+	{AddReplicas{}, "RaiseCopies", controller.AddReplicas{}},
+	{AddReplicas{Topics: []string{"a", "b"}}, "RaiseCopies TOPIC:a TOPIC:b", controller.AddReplicas{Topics: []string{"a", "b"}}},
+	{Bootstrap{Without: []int32{3}}, "Found", nil},
+}
+
+// Package rights checks the permission of each route against real ACLs.
+func TestEveryActionIsProtectedAndHasAnExample(t *testing.T) {
+	o := options()
+	o.APIKey = "key"
+	o.Change = func(_ context.Context, change Change) error { t.Errorf("got %+v without the key", change); return nil }
+	for _, route := range actions {
+		path := strings.TrimPrefix(route.Pattern, "POST ")
+		if route.Permission != (Permission{acl.Alter, Protected}) {
+			t.Errorf("%s has the permission %+v", path, route.Permission)
+		}
+		if w := post(newHandler(o), path, "{}"); w.Code != http.StatusUnauthorized {
+			t.Errorf("%s without the key: %d %s", path, w.Code, w.Body)
+		}
+		if !slices.ContainsFunc(actionExamples, func(e actionExample) bool { return e.change.Action().Path == path }) {
+			t.Errorf("%s has no line in actionExamples: what is its audit text?", path)
+		}
+	}
+}
+
+func TestEveryActionIsSubmittedAndAudited(t *testing.T) {
+	for _, example := range actionExamples {
+		var request any
+		var audit []string
+		o := options()
+		o.Change = func(_ context.Context, change Change) error { request = change.Action().Request; return nil }
+		o.Audit = func(_ Caller, text AuditText, _ error) {
+			audit = slices.Concat(audit, []string{text.Action}, text.Resources)
+		}
+		body, err := json.Marshal(example.change)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := post(newHandler(o), example.change.Action().Path, string(body))
+		if w.Code != http.StatusOK || example.change.Action().done == "" {
+			t.Errorf("%T %s: %d %s", example.change, body, w.Code, w.Body)
+		}
+		if got := strings.Join(audit, " "); got == "" || got != example.audit || !reflect.DeepEqual(request, example.request) {
+			t.Errorf("%T %s: audited %q and submitted %+v, want %q and %+v", example.change, body, got, request, example.audit, example.request)
+		}
+	}
+}
+
+func TestAnEmptyListOfTopicsDoesNotMeanAllTopics(t *testing.T) {
+	o := options()
+	o.Change = func(_ context.Context, change Change) error { t.Errorf("got %+v", change); return nil }
+	for _, body := range []string{`{}`, `{"topics": []}`, `{"topics": null}`} {
+		if w := post(newHandler(o), "/admin/add-replicas", body); w.Code != http.StatusBadRequest {
+			t.Errorf("%s: %d %s", body, w.Code, w.Body)
+		}
+	}
+}
