@@ -159,6 +159,7 @@ func (m Maintenance) Action() Action {
 	}
 }
 
+// perform fills in the node that is asked.
 func (m Maintenance) perform(o *Options, r *http.Request) (int, Changed) {
 	if m.ID == nil {
 		m.ID = new(o.Status().NodeID)
@@ -306,6 +307,7 @@ func checkID(id int32) error { return errorIf(id < 0, "node_id: is missing or ne
 
 func checkSwitch(on *bool) error { return errorIf(on == nil, "on: is missing; it is true or false") }
 
+// errorIf returns an error with the text if wrong is true, and otherwise nil.
 func errorIf(wrong bool, text string) error {
 	if wrong {
 		return errors.New(text)
@@ -313,4 +315,5 @@ func errorIf(wrong bool, text string) error {
 	return nil
 }
 
+// orZero reads an optional field, because Action is also called before a body is checked.
 func orZero[T any](field *T) T { return *cmp.Or(field, new(T)) }

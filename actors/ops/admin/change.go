@@ -17,7 +17,7 @@ const (
 	changeBytes       = 64 << 10
 )
 
-// Change is a request that changes the cluster. Its JSON is the body of its route. actions.go has all of them.
+// Change is a request that changes the cluster. Its JSON is the body of its route. See actions.go.
 type Change interface{ Action() Action }
 
 // Action declares a Change for the listener, the audit log, the broker and the admin client.
@@ -33,7 +33,7 @@ type Action struct {
 	invalid     error  // what is wrong with the body; the response is then 400, and nothing is done or audited
 	done        string // the message of the response after a success
 	node        *int32 // the node that every response names; may be nil
-	ignoresBody bool
+	ignoresBody bool   // the route takes any body, or none
 	// perform, which may be nil, is called in place of Options.perform, to add what only the node knows.
 	perform func(*Options, *http.Request) (int, Changed)
 }
