@@ -242,9 +242,9 @@ type RefusedError struct {
 
 func (r *RefusedError) Error() string { return r.text }
 
-// Change asks for a change of the cluster, such as "rebalance". The error says why it is not possible.
-func (a *Client) Change(ctx context.Context, name string, request any) (admin.Changed, error) {
-	return a.Do(ctx, http.MethodPost, "/admin/"+name, request)
+// Change asks for a change of the cluster. The error says why it is not possible.
+func (a *Client) Change(ctx context.Context, change admin.Change) (admin.Changed, error) {
+	return a.Do(ctx, http.MethodPost, change.Action().Path, change)
 }
 
 // Do sends a request whose response is an admin.Changed. A status other than 200 or 202 is a *RefusedError.

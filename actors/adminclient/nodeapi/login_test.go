@@ -76,7 +76,7 @@ func TestAChangeForAnotherNodeFailsUnlessItWasRelayed(t *testing.T) {
 			w.WriteHeader(test.status)
 			fmt.Fprint(w, "{}")
 		})
-		_, err := client.Of(3).Change(t.Context(), "some", 7)
+		_, err := client.Of(3).Do(t.Context(), http.MethodPost, "/admin/some", 7)
 		if (err == nil) != (test.node != "") || err != nil && !strings.Contains(err.Error(), admin.NodeHeader) {
 			t.Errorf("%+v: got %v", test, err)
 		}

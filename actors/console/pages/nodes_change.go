@@ -13,9 +13,15 @@ import (
 )
 
 // change sends a membership or placement change to the admin API. It needs ALTER on the cluster.
-func (v *pageRequest) change(name string, request any) (admin.Changed, error) {
-	changed, err := v.node(v.host.NodeID).Change(v.ctx, name, request)
+func (v *pageRequest) change(change admin.Change) (admin.Changed, error) {
+	changed, err := v.node(v.host.NodeID).Change(v.ctx, change)
 	return changed, refusalAsMisuse(err)
+}
+
+// submit ends a form with a change. The page of the form then shows the message of the response.
+func (v *pageRequest) submit(change admin.Change) (flash, to string, err error) {
+	changed, err := v.change(change)
+	return answered(changed), "", err
 }
 
 func refusalAsMisuse(err error) error {
@@ -71,8 +77,7 @@ func addNode(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	changed, err := v.change("add-node", node)
-	return answered(changed), "", err
+	return v.submit(node)
 }
 
 func planBalance(v *pageRequest) (*plan, error) {
@@ -104,12 +109,7 @@ func planBalance(v *pageRequest) (*plan, error) {
 }
 
 func balance(v *pageRequest) (flash, to string, err error) {
-	route := "rebalance"
-	if v.form.Has("keep") {
-		route = "rebalance/keep-manual"
-	}
-	changed, err := v.change(route, admin.Rebalance{})
-	return answered(changed), "", err
+	return v.submit(admin.Rebalance{KeepManual: v.form.Has("keep")})
 }
 
 func planAddReplicas(v *pageRequest) (*plan, error) {
@@ -128,8 +128,7 @@ func planAddReplicas(v *pageRequest) (*plan, error) {
 }
 
 func addReplicas(v *pageRequest) (flash, to string, err error) {
-	changed, err := v.change("raise-copies", admin.AddReplicas{})
-	return answered(changed), "", err
+	return v.submit(admin.AddReplicas{})
 }
 
 // removal reads the form for a node that leaves. What is lost with it can be given up only if it does not
@@ -198,7 +197,7 @@ func removeNode(v *pageRequest) (flash, to string, err error) {
 	if word := fmt.Sprintf("give up %d", node.ID); request.Force && v.form.Get("word") != word {
 		return "", "", misuse("nothing was changed: type %s to lose what only node %d has", word, node.ID)
 	}
-	changed, err := v.change("remove-node", request)
+	changed, err := v.change(request)
 	if err != nil {
 		return "", "", err
 	}

@@ -32,7 +32,7 @@ func acknowledgeLosses(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		through = 0 // The admin API refuses that.
 	}
-	changed, err := v.change("acknowledge", admin.Acknowledge{Through: through})
+	changed, err := v.change(admin.Acknowledge{Through: through})
 	return answered(changed), "/", err
 }
 

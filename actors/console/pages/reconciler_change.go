@@ -27,8 +27,7 @@ func setMaintenance(on bool) func(*pageRequest) (flash, to string, err error) {
 		if err != nil {
 			return "", "", err
 		}
-		changed, err := v.change("maintenance", admin.Maintenance{ID: &id, On: &on})
-		return answered(changed), "", err
+		return v.submit(admin.Maintenance{ID: &id, On: &on})
 	}
 }
 
@@ -37,8 +36,7 @@ func cancelRemoval(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	changed, err := v.change("cancel-removal", admin.CancelRemoval{ID: id})
-	return answered(changed), "", err
+	return v.submit(admin.CancelRemoval{ID: id})
 }
 
 func planAutomaticOn(v *pageRequest) (*plan, error) {
@@ -67,7 +65,6 @@ func planAutomaticOff(*pageRequest) (*plan, error) {
 
 func setAutomaticMoves(on bool) func(*pageRequest) (flash, to string, err error) {
 	return func(v *pageRequest) (flash, to string, err error) {
-		changed, err := v.change("automatic-moves", admin.AutomaticMoves{On: &on})
-		return answered(changed), "", err
+		return v.submit(admin.AutomaticMoves{On: &on})
 	}
 }

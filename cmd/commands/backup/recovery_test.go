@@ -56,7 +56,7 @@ func (c *cluster) loseRecords(kept int64, configs ...string) string {
 	c.until("the nodes are removed", func() bool {
 		time.Sleep(time.Second)
 		lost = slices.DeleteFunc(lost, func(node int32) bool {
-			changed, err := c.node().Change(c.ctx, "remove-node", admin.RemoveNode{ID: node, Force: true, SilenceMs: 10_000})
+			changed, err := c.node().Change(c.ctx, admin.RemoveNode{ID: node, Force: true, SilenceMs: 10_000})
 			return err == nil && !changed.UnderWay
 		})
 		return len(lost) == 0

@@ -112,20 +112,11 @@ func (r *readyCommand) check(ctx context.Context, node *nodeapi.Client) (message
 }
 
 func (a *addNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	request := admin.AddNode{ID: a.ID, Kafka: a.Kafka, WAL: a.WAL, Raft: a.Raft}
-	changed, err := node.Change(ctx, "add-node", request)
-	if err == nil {
-		printLine(out, "%s", changed.Message)
-	}
-	return err
+	return submit(ctx, node, out, admin.AddNode{ID: a.ID, Kafka: a.Kafka, WAL: a.WAL, Raft: a.Raft})
 }
 
 func (f *bootstrapCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	changed, err := node.Change(ctx, "found", admin.Bootstrap{Without: f.Without})
-	if err == nil {
-		printLine(out, "%s", changed.Message)
-	}
-	return err
+	return submit(ctx, node, out, admin.Bootstrap{Without: f.Without})
 }
 
 type acknowledgeCommand struct{}
@@ -140,9 +131,18 @@ func (*acknowledgeCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 		printLine(out, "node %d knows no stored report of loss", status.NodeID)
 		return nil
 	}
-	changed, err := node.Change(ctx, "acknowledge", admin.Acknowledge{Through: status.LastLoss()})
+	changed, err := node.Change(ctx, admin.Acknowledge{Through: status.LastLoss()})
 	if err == nil {
 		printLine(out, "%s", strings.Join(append(status.LossReports(), changed.Message), "\n"))
+	}
+	return err
+}
+
+// submit asks the node for a change, and prints the message of its response.
+func submit(ctx context.Context, node *nodeapi.Client, out *show.Printer, change admin.Change) error {
+	changed, err := node.Change(ctx, change)
+	if err == nil {
+		printLine(out, "%s", changed.Message)
 	}
 	return err
 }

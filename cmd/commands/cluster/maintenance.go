@@ -21,7 +21,7 @@ type maintenanceCommand struct {
 // Run stores the state. With on, it waits until the node leads nothing that another node can lead.
 func (m *maintenanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	on := m.State == "on"
-	changed, err := node.Change(ctx, "maintenance", admin.Maintenance{ID: m.ID, On: &on})
+	changed, err := node.Change(ctx, admin.Maintenance{ID: m.ID, On: &on})
 	if err != nil {
 		return explainOlderNode(err, "maintenance")
 	}

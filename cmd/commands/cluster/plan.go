@@ -16,10 +16,7 @@ type automaticMovesCommand struct {
 }
 
 func (a *automaticMovesCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	changed, err := node.Change(ctx, "automatic-moves", admin.AutomaticMoves{On: new(a.State == "on")})
-	if err == nil {
-		printLine(out, "%s", changed.Message)
-	}
+	err := submit(ctx, node, out, admin.AutomaticMoves{On: new(a.State == "on")})
 	return explainOlderNode(err, "automatic-moves")
 }
 

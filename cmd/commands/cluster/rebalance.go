@@ -26,18 +26,13 @@ type addReplicasCommand struct {
 }
 
 func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	route := "rebalance"
-	if r.KeepManual {
-		route = "rebalance/keep-manual"
-	}
-	changed, err := node.Change(ctx, route, admin.Rebalance{})
+	err := submit(ctx, node, out, admin.Rebalance{KeepManual: r.KeepManual})
 	if err != nil && r.KeepManual {
 		return explainOlderNode(err, "rebalance --keep-manual")
 	}
 	if err != nil {
 		return err
 	}
-	printLine(out, "%s", changed.Message)
 	status, err := awaitReassignments(ctx, node, out, r.Within, nil)
 	if err != nil {
 		return err
@@ -85,18 +80,13 @@ func balanceExceptions(s *admin.Status) []string {
 }
 
 func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	route := "raise-copies"
-	if len(r.Topics) > 0 {
-		route = "add-replicas"
-	}
-	changed, err := node.Change(ctx, route, admin.AddReplicas{Topics: r.Topics})
+	err := submit(ctx, node, out, admin.AddReplicas{Topics: r.Topics})
 	if err != nil && len(r.Topics) > 0 {
 		return explainOlderNode(err, "add-replicas for single topics")
 	}
 	if err != nil {
 		return err
 	}
-	printLine(out, "%s", changed.Message)
 	status, err := awaitReassignments(ctx, node, out, r.Within, func(s *admin.Status) bool {
 		return r.lacking(s) > 0
 	})

@@ -77,10 +77,7 @@ func (r *removeNodeCommand) cancel(ctx context.Context, node *nodeapi.Client, ou
 	if r.Force || r.Fewer {
 		return ops.Misuse("--cancel cannot be combined with --force or --fewer-replicas")
 	}
-	changed, err := node.Change(ctx, "cancel-removal", admin.CancelRemoval{ID: r.ID})
-	if err == nil {
-		printLine(out, "%s", changed.Message)
-	}
+	err := submit(ctx, node, out, admin.CancelRemoval{ID: r.ID})
 	return explainOlderNode(err, "remove-node --cancel")
 }
 
@@ -100,7 +97,7 @@ type removalWatcher struct {
 
 // ask requests the removal. It fails at once on a node that has never answered.
 func (w *removalWatcher) ask(ctx context.Context) (done bool, err error) {
-	changed, err := w.node.Change(ctx, "remove-node", w.request)
+	changed, err := w.node.Change(ctx, w.request)
 	if err != nil {
 		return ctx.Err() == nil && (time.Since(w.accepted) > restartTime || !nodeapi.IsTemporary(err)), err
 	}

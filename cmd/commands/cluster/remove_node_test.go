@@ -11,7 +11,7 @@ import (
 // blockDrains leaves the replicas of node 4 without a destination, by the maintenance of the other nodes.
 func (w *world) blockDrains(on bool) {
 	for id := int32(1); id <= 3; id++ {
-		w.must(w.node(1).Change(w.t.Context(), "maintenance", admin.Maintenance{ID: &id, On: &on}))
+		w.must(w.node(1).Change(w.t.Context(), admin.Maintenance{ID: &id, On: &on}))
 	}
 }
 
@@ -61,7 +61,7 @@ func TestANodeReportsItsOwnRemovalAndThenEnds(t *testing.T) {
 		w.run(first, &removeNodeCommand{ID: first, Within: deadline}).succeeds("has left")
 		// A script repeats the request.
 		for began, underWay := time.Now(), true; underWay; time.Sleep(changeEvery) {
-			changed, err := w.node(second).Change(w.t.Context(), "remove-node", admin.RemoveNode{ID: second})
+			changed, err := w.node(second).Change(w.t.Context(), admin.RemoveNode{ID: second})
 			if underWay = changed.UnderWay; err != nil || time.Since(began) > deadline {
 				w.t.Fatalf("got %+v, %v", changed, err)
 			}

@@ -31,7 +31,7 @@ func (g *GiveUp) Run(s *session.Session) error {
 		}
 	}
 	request := admin.GiveUpDisk{Dir: g.Dir, Force: g.Force}
-	changed, err := asked.Of(g.Node).Change(s.Context, "disks/give-up", request)
+	changed, err := asked.Of(g.Node).Change(s.Context, request)
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func forceRemove(p *program, nodes ...int32) {
 	api.DialEachRequest(p.network.DialContext)
 	eventually(p.t, "the nodes are removed", func() bool {
 		nodes = slices.DeleteFunc(nodes, func(id int32) bool {
-			changed, err := api.Change(p.t.Context(), "remove-node", admin.RemoveNode{ID: id, Force: true, SilenceMs: 5000})
+			changed, err := api.Change(p.t.Context(), admin.RemoveNode{ID: id, Force: true, SilenceMs: 5000})
 			must(p.t, err)
 			time.Sleep(time.Second)
 			return !changed.UnderWay

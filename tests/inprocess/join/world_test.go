@@ -182,7 +182,7 @@ func (n *node) sees(count int) {
 func (n *node) change(name string, request any) {
 	n.w.Helper()
 	n.w.until(name, func() error {
-		changed, err := nodeapi.Over(n, n.NodeID).Change(n.w.Context(), name, request)
+		changed, err := nodeapi.Over(n, n.NodeID).Do(n.w.Context(), http.MethodPost, "/admin/"+name, request)
 		if err == nil && changed.UnderWay {
 			err = fmt.Errorf("under way: %s", changed.Message)
 		}

@@ -350,7 +350,7 @@ func TestConsumersKeepRunningThroughAnUncleanRecovery(t *testing.T) {
 		s.expect(consumer, "a0 a1")
 		must(c.Nodes[2].Kill())
 		retry(func() error {
-			_, err := nodeapi.Over(c, 1).Change(s.ctx, "remove-node", admin.RemoveNode{ID: 3, Force: true, SilenceMs: 1})
+			_, err := nodeapi.Over(c, 1).Change(s.ctx, admin.RemoveNode{ID: 3, Force: true, SilenceMs: 1})
 			return err
 		})
 		c.send("b0 b1 b2")

@@ -132,7 +132,7 @@ func (d *Discoverer) join(ctx context.Context, address string, body []byte) (dis
 	}
 	node := admin.AddNode{ID: d.Settings.NodeID, Kafka: d.kafka(), Raft: d.Settings.Advertise.Raft}
 	if err = errors.New("that node has no HTTP listener"); adminURL != "" {
-		_, err = d.adminClient(adminURL).Change(ctx, "add-node", node)
+		_, err = d.adminClient(adminURL).Change(ctx, node)
 	}
 	if err == nil {
 		return discovery.Response{Outcome: discovery.Announcing}, nil
