@@ -10,24 +10,59 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
+// hostedState says what the actor of a replica has been told to do.
+//
+//	state         the actor                           when it has stopped
+//	serving       runs the replica                    it is rebuilt
+//	pausing       stops for a move to another shard   the move goes on; the replica has stayed in the table
+//	handingOver   stops, and keeps the log            the replica of the new Raft group adopts the log
+//	deleting      stops, and removes the files        the next replica or witness of that name starts
+//	deletingNext  stops as in pausing                 another actor is built for deleting
+//
+//	from          event                               to
+//	serving       the copy on another shard is ready  pausing
+//	serving       the replica leaves the table        deleting, or handingOver if its log is adopted
+//	pausing       the replica leaves the table        deletingNext, or handingOver if its log is adopted
+//	handingOver   the adopting replica is dropped     deleting
+//	deletingNext  the actor has stopped               deleting
+//
+// An actor can fail in each state. It is then rebuilt for that state, after a backoff.
+type hostedState uint8
+
+const (
+	serving hostedState = iota
+	pausing
+	handingOver
+	deleting
+	deletingNext
+)
+
 // hosted is the state of one replica on this node.
 type hosted struct {
 	replica  *partition.Replica
+	state    hostedState
 	child    kit.Address // zero while an older actor of the same name is stopping
-	want     group.Want  // target membership of the group
-	leaving  bool
-	keepLog  bool // the log is kept for the replica that replaces this one
-	paused   bool // it leaves only to move to another shard, and stays in the table
-	again    bool // it was deleted while it paused, so another actor has to remove it
-	queued   bool // the group is in Actor.transferQueue
+	failed   bool        // the actor has failed and is not rebuilt yet
 	restarts kit.Restarts
-	failed   bool // the actor has failed and is not rebuilt yet
 
+	want       group.Want            // target membership of the group
 	leadership *partition.Leadership // as of the last partition.Led
 	members    *group.MembersChanged
+	queued     bool              // the group is in Actor.transferQueue
 	leavingFor int               // in scans; see resyncReplicas
 	validated  uint64            // the last term in which this replica, as the leader, has passed a read barrier
 	released   []image.ReplicaID // dismissed witnesses whose removal from the group a quorum has confirmed
+}
+
+// deletion returns the message that stops the actor in a state other than serving.
+func (h *hosted) deletion() partition.Delete {
+	return partition.Delete{Yield: h.state == pausing || h.state == handingOver}
+}
+
+// stop tells the actor to stop as state says.
+func (h *hosted) stop(state hostedState) {
+	h.state = state
+	h.child.Tell(h.deletion())
 }
 
 // host creates and deletes the local replicas of a topic to match the image.
@@ -199,9 +234,8 @@ func (a *Actor) start(c *kit.Context, one *hosted) {
 func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
 	one.failed = false
 	options := a.on(partition.ShardOf(one.replica))
-	if one.leaving {
-		deletion := partition.Delete{Yield: one.keepLog}
-		one.child = c.Spawn(name, partition.DeletionSpec(one.replica, options, deletion))
+	if one.state != serving {
+		one.child = c.Spawn(name, partition.DeletionSpec(one.replica, options, one.deletion()))
 		return
 	}
 	one.child = c.Spawn(name, partition.Spec(one.replica, options))
@@ -240,22 +274,24 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 	if next == nil {
 		a.moves.pins.set(false, replica.Name())
 	}
+	state, afterPause := deleting, deletingNext
+	if keepLog {
+		state, afterPause = handingOver, handingOver
+	}
 	if one := a.stash[name]; one != nil && one.replica == replica {
 		delete(a.stash, name)
-		if older := a.names[name]; older.keepLog && !keepLog { // no replica will adopt its log now
-			older.keepLog = false
-			older.child.Tell(partition.Delete{})
+		if older := a.names[name]; older.state == handingOver && !keepLog {
+			older.stop(deleting)
 		}
 		return
 	}
-	one := a.names[name]
-	if one == nil {
-		a.start(c, &hosted{replica: replica, leaving: true, keepLog: keepLog, restarts: partitionRestarts})
-	} else if one.replica == replica && !one.leaving {
-		one.leaving, one.keepLog = true, keepLog
-		one.child.Tell(partition.Delete{Yield: keepLog})
-	} else if one.replica == replica && one.paused {
-		one.paused, one.keepLog, one.again = false, keepLog, !keepLog
+	switch one := a.names[name]; {
+	case one == nil:
+		a.start(c, &hosted{replica: replica, state: state, restarts: partitionRestarts})
+	case one.replica == replica && one.state == serving:
+		one.stop(state)
+	case one.replica == replica && one.state == pausing:
+		one.state = afterPause
 	}
 	a.withdrawLeadership(c, replica)
 }
@@ -299,13 +335,15 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if a.onMoverTerminated(c, name) || one == nil {
 		return
 	}
-	if one.failed || one.again || !one.leaving {
-		one.again = false
+	if one.failed || one.state == serving || one.state == deletingNext {
+		if one.state == deletingNext {
+			one.state = deleting
+		}
 		a.restart(c, one)
 		return
 	}
 	delete(a.names, name)
-	if one.paused {
+	if one.state == pausing {
 		a.onSourceStopped(c, one)
 		return
 	}

@@ -129,7 +129,7 @@ func (a *Actor) local(id wal.GroupID) *partition.Replica {
 // to the other nodes. The controller takes no part.
 func (a *Actor) onLed(c *kit.Context, m partition.Led) {
 	one := a.hosting(m.Replica)
-	if one == nil || one.leaving {
+	if one == nil || one.state != serving {
 		return
 	}
 	one.leadership, one.members = m.Replica.Leadership(), m.Replica.Members()

@@ -287,7 +287,7 @@ func (a *Actor) advanceMoves(c *kit.Context) {
 // obstacleOf returns why a move cannot begin, or nil.
 func (a *Actor) obstacleOf(m *move) error {
 	switch local := a.names[childName(m.replica.Topic, m.replica.Partition)]; {
-	case local == nil || local.replica != m.replica || local.leaving || m.replica.Log() == nil,
+	case local == nil || local.replica != m.replica || local.state != serving || m.replica.Log() == nil,
 		m.replica.Offline() || partition.ShardOf(m.replica).Offline() != nil:
 		return errNotRunning
 	case m.to == nil && m.disk != "":

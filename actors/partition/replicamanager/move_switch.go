@@ -117,14 +117,13 @@ func (a *Actor) onMoverTerminated(c *kit.Context, child string) bool {
 
 func (a *Actor) stopSource(c *kit.Context, m *move, copied wal.Checkpoint) {
 	local := a.hosting(m.replica)
-	if local == nil || local.leaving {
+	if local == nil || local.state != serving {
 		a.failMove(c, m, errNotRunning)
 		return
 	}
 	m.become(stopping)
 	m.copied = copied
-	local.leaving, local.keepLog, local.paused = true, true, true
-	local.child.Tell(partition.Delete{Yield: true})
+	local.stop(pausing)
 	a.withdrawLeadership(c, m.replica)
 }
 

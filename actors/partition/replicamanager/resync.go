@@ -72,15 +72,15 @@ func (a *Actor) resyncReplicas(c *kit.Context) {
 		if partition.IsStalled(child.replica) {
 			a.scheduleQuorumCheck(c)
 		}
-		if !child.failed && (child.leaving || child.hasNews() || child.lacksTarget() ||
+		if !child.failed && (child.state != serving || child.hasNews() || child.lacksTarget() ||
 			partition.Missed(child.replica) != nil) {
 			due[name] = child
 		}
 	}
 	for _, local := range kit.InOrder(due) {
-		if local.leaving {
+		if local.state != serving {
 			if local.leavingFor++; resync.IsDue(local.leavingFor) {
-				local.child.Tell(partition.Delete{Yield: local.keepLog})
+				local.child.Tell(local.deletion())
 			}
 			continue
 		}
