@@ -100,8 +100,7 @@ type Actor struct {
 	tracked      map[wal.GroupID]*trackedPartition
 	fullSyncs    map[int32]map[wal.GroupID]struct{} // by node: groups in its full sync so far
 	unannounced  map[wal.GroupID]struct{}           // groups whose leadership is yet to be announced
-	refreshing   bool                               // the refreshLeaders timer is running
-	refreshAfter time.Duration                      // current backoff of that timer
+	refreshAfter time.Duration                      // current backoff of the refreshLeaders timer
 	completing   map[wal.GroupID]removalReport
 	barrier      readBarrier
 	transfers    pendingTransfers
@@ -197,7 +196,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case clean:
 		a.spawnCleaner(c)
 	case resubscribe:
-		a.onResubscribe(c)
+		a.subscribe(c)
 	case placeAgain:
 		a.onPlaceAgain(c)
 	case sweepFolders:
@@ -287,15 +286,15 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case ForceRemove:
-		a.onForceRemove(c, m)
+		a.onCheckRequest(c, m, m.Broker)
 	case metadata.CheckDiskReplacement:
-		a.onCheckDiskReplacement(c, m)
+		a.onCheckRequest(c, m, m.Broker)
 	case checkQuorumLoss:
 		a.onCheckQuorumLoss(c)
 	case group.ReplicaDescribed:
 		a.onReplicaState(c, m)
 	case stateDeadline:
-		a.finishQuery(c, m)
+		a.finishQuery(c, m.number)
 	case group.Transferred:
 		a.onTransferred(c, m)
 	case link.Returned:

@@ -55,16 +55,7 @@ var errAnnouncement = errors.New("cannot decode an announcement of leaders")
 // encode returns the announcement in bytes.
 func (a *announcement) encode() []byte {
 	b := make([]byte, 0, 8+16*len(a.changes))
-	flags := byte(0)
-	if a.first {
-		flags |= flagFirst
-	}
-	if a.last {
-		flags |= flagLast
-	}
-	if a.ask {
-		flags |= flagAsk
-	}
+	flags := flagOf(a.first, flagFirst) | flagOf(a.last, flagLast) | flagOf(a.ask, flagAsk)
 	b = append(b, announcementVersion, flags)
 	b = binary.AppendUvarint(b, uint64(len(a.changes)))
 	for i := range a.changes {

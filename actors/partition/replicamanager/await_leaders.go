@@ -1,6 +1,8 @@
 package replicamanager
 
 import (
+	"slices"
+
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -119,15 +121,10 @@ func (a *leaderWaiters) settle(id image.TopicID) {
 }
 
 func (a *leaderWaiters) settled(id image.TopicID) {
-	kept := a.list[:0]
-	for _, one := range a.list {
-		delete(one.missing, id)
-		if len(one.missing) > 0 {
-			kept = append(kept, one)
-			continue
+	a.list = slices.DeleteFunc(a.list, func(one *leaderWaiter) bool {
+		if delete(one.missing, id); len(one.missing) == 0 {
+			one.replyTo.Tell(LeadersReady{Token: one.token})
 		}
-		one.replyTo.Tell(LeadersReady{Token: one.token})
-	}
-	clear(a.list[len(kept):])
-	a.list = kept
+		return len(one.missing) == 0
+	})
 }

@@ -51,13 +51,14 @@ func (a *Actor) onGiveUpDisk(c *kit.Context, m GiveUpDisk) {
 	case !a.image.Reads(image.PolicyFormat):
 		m.Refuse(errGiveUpFormat)
 	default:
-		a.startCheck(c, &quorumCheck{partitions: a.heldOn(failed), giveUp: &m})
+		a.startCheck(c, &quorumCheck{partitions: a.heldOn(failed), request: m})
 	}
 }
 
 // heldOn returns the partitions whose local replicas are on the selected shards.
 func (a *Actor) heldOn(selects func(*shard.Shard) bool) []checkedPartition {
-	return slices.DeleteFunc(a.heldBy(a.options.NodeID), func(held checkedPartition) bool {
+	local, _ := heldBy(a.image, a.options.NodeID)
+	return slices.DeleteFunc(local, func(held checkedPartition) bool {
 		replica := a.local(held.partition.Group)
 		return replica == nil || !a.matches(replica, held.partition) || !selects(partition.ShardOf(replica))
 	})
@@ -77,7 +78,7 @@ func (a *Actor) renewFailedShards(c *kit.Context) {
 		return len(held.partition.Brokers()) == 1
 	})
 	if len(partitions) > 0 {
-		a.startCheck(c, &quorumCheck{partitions: partitions, giveUp: new(GiveUpDisk), keepsGroups: true})
+		a.startCheck(c, &quorumCheck{partitions: partitions, request: GiveUpDisk{}, keepsGroups: true})
 	}
 }
 
@@ -90,7 +91,7 @@ func (a *Actor) isReplaced(s *shard.Shard) bool {
 }
 
 // decideGiveUp is quorumCheck.decide for a GiveUpDisk.
-func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfigure) {
+func (a *Actor) decideGiveUp(i *quorumCheck, force bool) (requests []controller.ForceReconfigure) {
 	for _, checked := range i.partitions {
 		topic := a.image.TopicByID(checked.topic)
 		p, found := topic.Partition(checked.partition.Index)
@@ -99,7 +100,7 @@ func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfi
 			continue
 		}
 		check := controller.QuorumCheck{Image: a.image, Partition: p, States: i.states[p.Group], Alive: a.available}
-		plan := check.PlanGiveUp(replica, i.giveUp.Force)
+		plan := check.PlanGiveUp(replica, force)
 		blocked := BlockedPartition{Topic: topic.Name, Partition: p.Index, For: plan.Waits}
 		switch {
 		case plan.NeedsOperator:
@@ -111,7 +112,7 @@ func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfi
 		default:
 			// A replica that is renewed in its group gets a log again, which a later group may need.
 			a.recovery.givenUp[p.Group] = plan.NewGroup
-			requests = i.request(requests, checked.topic, plan.Reconfiguration)
+			requests = i.addChange(requests, checked.topic, plan.Reconfiguration)
 		}
 	}
 	return requests

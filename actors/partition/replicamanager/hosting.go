@@ -3,6 +3,7 @@ package replicamanager
 import (
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -67,19 +68,11 @@ func (h *hosted) stop(state hostedState) {
 
 // host creates and deletes the local replicas of a topic to match the image.
 func (a *Actor) host(c *kit.Context, topic *image.Topic) {
-	a.reconcileWitnesses(c, topic.ID, topic)
+	a.reconcileWitnesses(c, topic, topic.Partitions...)
 	gone := a.updateTable(c, topic, topic.Partitions)
 	a.configure(topic)
 	a.trackTopic(c, topic)
 	a.updateActors(c, topic.ID, topic.Partitions, gone)
-}
-
-// hostPartitions is host for some partitions of a topic, whose Raft groups are tracked already.
-func (a *Actor) hostPartitions(c *kit.Context, topic *image.Topic, partitions []image.Partition) {
-	for _, p := range partitions {
-		a.reconcileWitness(c, topic, p)
-	}
-	a.updateActors(c, topic.ID, partitions, a.updateTable(c, topic, partitions))
 }
 
 // updateTable publishes the local replicas of some partitions, and returns the replicas that it has dropped.
@@ -247,7 +240,7 @@ func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
 // remove deletes the replicas of a topic that is gone and takes it out of the tables at once.
 func (a *Actor) remove(c *kit.Context, id image.TopicID) {
 	a.untrackTopic(id)
-	a.reconcileWitnesses(c, id, nil)
+	a.stopWitnessesOf(c, id)
 	topic := a.options.Table.TopicByID(id)
 	if topic == nil {
 		return
@@ -299,15 +292,14 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 // configure publishes the effective configuration of a topic to its replicas.
 func (a *Actor) configure(topic *image.Topic) {
 	if known := a.options.Table.TopicByID(topic.ID); known != nil {
-		a.guard(func() { reconfigure(known, a.options.Configure(a.image, topic)) })
-	}
-}
-
-func reconfigure(topic *partition.Topic, config *partition.Config) {
-	for _, replica := range topic.Replicas {
-		if replica != nil {
-			replica.Reconfigure(config)
-		}
+		a.guard(func() {
+			config := a.options.Configure(a.image, topic)
+			for _, replica := range known.Replicas {
+				if replica != nil {
+					replica.Reconfigure(config)
+				}
+			}
+		})
 	}
 }
 
@@ -339,7 +331,8 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 		if one.state == deletingNext {
 			one.state = deleting
 		}
-		a.restart(c, one)
+		wait, _ := one.restarts.Failed(c.Now()) // There is no limit. The Raft group keeps running meanwhile.
+		a.timers.After(c, wait, rebuild{one})
 		return
 	}
 	delete(a.names, name)
@@ -354,14 +347,8 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	}
 	topic := a.image.TopicByID(one.replica.TopicID)
 	if p, found := topic.Partition(one.replica.Partition); found {
-		a.reconcileWitness(c, topic, p)
+		a.reconcileWitnesses(c, topic, p)
 	}
-}
-
-// restart schedules the restart of a replica's failed actor. The Raft group keeps running meanwhile.
-func (a *Actor) restart(c *kit.Context, one *hosted) {
-	wait, _ := one.restarts.Failed(c.Now()) // There is no limit.
-	a.timers.After(c, wait, rebuild{one})
 }
 
 // onRebuild respawns the actor of a replica after its backoff. If the replica was deleted meanwhile, the
@@ -385,7 +372,7 @@ func (a *Actor) onDeleted(c *kit.Context, m partition.Deleted) {
 
 // partitionRestarts is the restart backoff of a replica's actor.
 var partitionRestarts = kit.Restarts{
-	Limit: kit.NoLimit, Within: restartWindow, Min: restartMin, Max: restartMax,
+	Limit: kit.NoLimit, Within: 30 * time.Second, Min: 10 * time.Millisecond, Max: time.Second,
 }
 
 func childName(topic string, index int32) string { return "partition-" + directoryName(topic, index) }

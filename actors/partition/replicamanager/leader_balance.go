@@ -49,15 +49,14 @@ func (a *Actor) onBalance(c *kit.Context) {
 
 // checkLeaderships queues every leadership that another node should have.
 func (a *Actor) checkLeaderships(c *kit.Context) {
-	a.options.Table.Each(func(topic *partition.Topic) bool {
+	for topic := range a.options.Table.Each {
 		current := a.image.TopicByID(topic.ID)
 		for index, replica := range topic.Replicas {
 			if p, found := current.Partition(int32(index)); found {
 				a.checkLeadership(c, p, replica)
 			}
 		}
-		return true
-	})
+	}
 }
 
 // checkLeadership queues the leadership of a replica, which may be nil, if another node should have it.

@@ -47,10 +47,8 @@ func (a *Actor) troubleOf(node int32) string {
 		return "it stops in order"
 	case !a.alive(node):
 		return "it is unreachable"
-	case a.options.Health == nil:
-		return ""
 	}
-	for _, cause := range a.options.Health.View().Node(node).Causes {
+	for _, cause := range a.options.view().Node(node).Causes {
 		if cause.Grade > health.Healthy { // Its text may name a topic.
 			return "it is unhealthy (" + string(cause.Kind) + ")"
 		}

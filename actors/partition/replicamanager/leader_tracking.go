@@ -83,16 +83,13 @@ func (a *Actor) onAwaitLeaders(m AwaitLeaders) {
 
 // untrackTopic stops tracking the partitions of a deleted topic.
 func (a *Actor) untrackTopic(id image.TopicID) {
-	topic := a.followed[id]
-	if topic == nil { // created and deleted between two images; a request may wait for it
-		a.leaderWaiters.topicRemoved(id)
-		return
+	if topic := a.followed[id]; topic != nil {
+		delete(a.followed, id)
+		for _, p := range topic.Partitions {
+			a.forget(p.Group)
+		}
 	}
-	delete(a.followed, id)
-	for _, p := range topic.Partitions {
-		a.forget(p.Group)
-	}
-	a.leaderWaiters.topicRemoved(id)
+	a.leaderWaiters.topicRemoved(id) // A request may wait for one that came and went between two images.
 }
 
 // forget drops the leadership of a group that does not belong to a partition any more.
@@ -108,12 +105,11 @@ func (a *Actor) sweepLeaders() {
 	if a.image == nil {
 		return
 	}
-	a.options.Leaders.Each(func(id wal.GroupID, _ *partition.Leadership) bool {
+	for id := range a.options.Leaders.Each {
 		if a.tracked[id] == nil && id < a.image.NextGroup() {
 			a.guard(func() { a.options.Leaders.Forget(id) })
 		}
-		return true
-	})
+	}
 }
 
 // local returns the replica of a group on this node, nil if there is none.
@@ -288,16 +284,13 @@ func (a *Actor) requestFullSync(node int32) {
 // backoff. Announcements are not acknowledged, so a lost one would otherwise go unnoticed until the
 // leadership changes again.
 func (a *Actor) scheduleRefresh(c *kit.Context) {
-	if a.options.Peers == nil || a.refreshing {
-		return
+	if a.options.Peers != nil && !a.timers.Runs(refreshLeaders{}) {
+		a.refreshAfter = refreshBackoff.Next(a.refreshAfter)
+		a.timers.After(c, a.refreshAfter, refreshLeaders{})
 	}
-	a.refreshing = true
-	a.refreshAfter = refreshBackoff.Next(a.refreshAfter)
-	a.timers.After(c, a.refreshAfter, refreshLeaders{})
 }
 
 func (a *Actor) onRefreshLeaders(c *kit.Context) {
-	a.refreshing = false
 	if !a.leaderWaiters.any() {
 		a.refreshAfter = 0
 		return

@@ -35,9 +35,11 @@ type pendingTransfers struct {
 	last uint64
 }
 
-// add registers a transfer and returns the token to forward it with. It returns false at maxTransfers.
+// add registers a transfer and returns the token to forward it with. At maxTransfers, it refuses the transfer
+// and returns false.
 func (q *pendingTransfers) add(one pendingTransfer) (uint64, bool) {
 	if len(q.open) >= maxTransfers {
+		one.answer(errTooMany)
 		return 0, false
 	}
 	if q.open == nil {
@@ -50,12 +52,10 @@ func (q *pendingTransfers) add(one pendingTransfer) (uint64, bool) {
 
 // answer relays the result of a transfer to its caller. It ignores an unknown token.
 func (q *pendingTransfers) answer(token uint64, err error) {
-	one, open := q.open[token]
-	if !open {
-		return
+	if one, open := q.open[token]; open {
+		delete(q.open, token)
+		one.answer(err)
 	}
-	delete(q.open, token)
-	one.answer(err)
 }
 
 // stop fails all pending transfers, except the one that made the manager panic, which kit has answered.
@@ -90,38 +90,26 @@ func (q *pendingTransfer) answer(err error) {
 // onTransferLeadership forwards the request to the local Raft group if this node leads it, and otherwise to
 // the leader's node.
 func (a *Actor) onTransferLeadership(c *kit.Context, m TransferLeadership) {
-	one := pendingTransfer{group: m.Group, replyTo: m.ReplyTo, token: m.Token}
-	l := a.options.Leaders.Of(m.Group)
-	if l.Node == a.options.NodeID {
-		a.transfer(c, one, m.To)
-		return
+	pending := pendingTransfer{group: m.Group, replyTo: m.ReplyTo, token: m.Token}
+	switch leader := a.options.Leaders.Of(m.Group).Node; {
+	case leader == a.options.NodeID:
+		a.transfer(c, pending, m.To)
+	case leader == partition.NoLeader || !a.routes().Serves(leader):
+		pending.answer(fmt.Errorf("leader of group %d is unknown: %w", m.Group, group.ErrNotLeader{}))
+	default:
+		if token, ok := a.transfers.add(pending); ok {
+			transferMethod.Within(m.Timeout).Send(a.routes(), leader, transferRequest{m.Group, m.To}, c.Self(), token)
+		}
 	}
-	if l.Node == partition.NoLeader || !a.routes().Serves(l.Node) {
-		one.answer(fmt.Errorf("leader of group %d is unknown: %w", m.Group, group.ErrNotLeader{}))
-		return
-	}
-	token, ok := a.transfers.add(one)
-	if !ok {
-		one.answer(errTooMany)
-		return
-	}
-	request := transferRequest{m.Group, m.To}
-	transferMethod.Within(m.Timeout).Send(a.routes(), l.Node, request, c.Self(), token)
 }
 
 // transfer asks the local Raft group to transfer its leadership to replica to (Raft thesis §3.10).
-func (a *Actor) transfer(c *kit.Context, one pendingTransfer, to uint64) {
-	replica := a.local(one.group)
-	if replica == nil {
-		one.answer(group.ErrNotLeader{})
-		return
+func (a *Actor) transfer(c *kit.Context, pending pendingTransfer, to uint64) {
+	if replica := a.local(pending.group); replica == nil {
+		pending.answer(group.ErrNotLeader{})
+	} else if token, ok := a.transfers.add(pending); ok {
+		replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self(), Token: token})
 	}
-	token, ok := a.transfers.add(one)
-	if !ok {
-		one.answer(errTooMany)
-		return
-	}
-	replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self(), Token: token})
 }
 
 // onIncoming handles a call from another node: a leadership transfer or a request for replica states.

@@ -1,7 +1,6 @@
 package replicamanager
 
 import (
-	"encoding/binary"
 	"errors"
 
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -28,9 +27,7 @@ var transferMethod = link.Method[transferRequest, link.None]{
 }
 
 func (h transferRequest) encode() []byte {
-	b := []byte{callVersion, callTransfer}
-	b = binary.AppendUvarint(b, uint64(h.group))
-	return binary.AppendUvarint(b, h.to)
+	return appendUvarints([]byte{callVersion, callTransfer}, uint64(h.group), h.to)
 }
 
 func decodeTransferRequest(data []byte) (transferRequest, error) {

@@ -140,7 +140,7 @@ func (a *Actor) planMoves(c *kit.Context) {
 		a.moves.planned = nil
 		return
 	}
-	replicas, byName := a.localReplicas(), map[string]*move{}
+	replicas, byName := slices.Collect(a.eachReplica), map[string]*move{}
 	a.moves.rates.sample(c.Now(), replicas)
 	a.moves.departures = slices.DeleteFunc(slices.Clone(a.moves.departures), func(d mover.Departure) bool {
 		return improves && d.IsOver(c.Now())

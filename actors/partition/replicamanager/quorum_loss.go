@@ -1,9 +1,9 @@
 package replicamanager
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -12,29 +12,28 @@ import (
 )
 
 // quorumCheck is one quorum-loss check. It collects the replica states of some partitions and decides
-// whether they need unclean recovery (see unclean_recovery.go), or whether a broker's disk is safe to
-// replace. It is independent of the actor.
+// whether they need unclean recovery (see unclean_recovery.go), whether their replicas on a failed disk can
+// be given up, or whether a broker's disk is safe to replace. It sends nothing.
 //
 //	state       waits for                                  ends when
 //	collecting  the nodes that host the replicas           each has responded or timed out → decided
 //	decided     the controller, if it was sent a request   it has responded or timed out → removed
 type quorumCheck struct {
-	number     uint64
-	version    uint64 // the image version when the check began
-	partitions []checkedPartition
-	states     map[wal.GroupID][]group.ReplicaState
+	// request is a ForceRemove, a GiveUpDisk or a metadata.CheckDiskReplacement. It is nil if this node has
+	// started the check because partitions have no leader.
+	request     kit.Request
+	keepsGroups bool // no operator has sent the GiveUpDisk, and nobody waits for the reply
+	number      uint64
+	version     uint64 // the image version when the check began
+	partitions  []checkedPartition
+	states      map[wal.GroupID][]group.ReplicaState
 
-	pendingNodes  int // requests to nodes that have not reported their replica states
+	pendingNodes  int // requests to nodes that have not reported their replica states; 0 once decided
 	pendingTopics int // topics whose reconfiguration the controller has not answered
 
-	forceRemove *ForceRemove                   // the request that started the check, if any
-	diskCheck   *metadata.CheckDiskReplacement // likewise
-	giveUp      *GiveUpDisk                    // likewise; all are nil if this node started the check
-	keepsGroups bool                           // no operator has asked for giveUp
-	needed      []BlockedPartition             // see DiskGivenUp
-	noRoom      []BlockedPartition             // likewise
-	answer      ForceRemoved
-	decided     bool
+	answer ForceRemoved
+	needed []BlockedPartition // see DiskGivenUp
+	noRoom []BlockedPartition // likewise
 	// needOperator lists the partitions that recover only if an operator accepts data loss. Their For field
 	// names the brokers that the operator can force-remove to do so.
 	needOperator []BlockedPartition
@@ -47,10 +46,13 @@ type checkedPartition struct {
 	stalled   image.ReplicaID // see controller.QuorumCheck
 }
 
-func (i *quorumCheck) addStates(all []groupState) {
-	for _, one := range all {
-		i.states[one.group] = append(i.states[one.group], one.replicaState)
+// addStates records the response of a node, and reports whether it was the last one.
+func (i *quorumCheck) addStates(all []groupState) bool {
+	for _, reported := range all {
+		i.states[reported.group] = append(i.states[reported.group], reported.replicaState)
 	}
+	i.pendingNodes--
+	return i.pendingNodes == 0
 }
 
 // groupsOn returns the checked Raft groups that have a replica or witness on broker.
@@ -71,21 +73,18 @@ func (i *quorumCheck) brokers() (brokers []int32) {
 		brokers = append(brokers, image.BrokersOf(one.partition.Witnesses())...)
 	}
 	slices.Sort(brokers)
-	return slices.DeleteFunc(slices.Compact(brokers), func(id int32) bool {
-		return i.diskCheck != nil && id == i.diskCheck.Broker // its new disk is empty
-	})
+	replaced, is := i.request.(metadata.CheckDiskReplacement) // The new disk of its broker is empty.
+	return slices.DeleteFunc(slices.Compact(brokers), func(id int32) bool { return is && id == replaced.Broker })
 }
 
 // decide turns the collected replica states into requests for the controller, one for each topic. current
-// is the newest image; partitions whose group has changed since the check began are skipped. gone is true
-// if the force-removed broker has been unreachable for ForceRemove.Silence.
-func (i *quorumCheck) decide(
-	current *image.Image, alive func(int32) bool, gone bool,
-) []controller.ForceReconfigure {
+// is the newest image; partitions whose group has changed since the check began are skipped. For a
+// ForceRemove, answer.Silent has to be set before.
+func (i *quorumCheck) decide(current *image.Image, alive func(int32) bool) []controller.ForceReconfigure {
 	var requests []controller.ForceReconfigure
-	forceRemoved := controller.NoBroker
-	if i.forceRemove != nil {
-		forceRemoved = i.forceRemove.Broker
+	forceRemoved, gone := controller.NoBroker, false
+	if m, is := i.request.(ForceRemove); is {
+		forceRemoved, gone = m.Broker, i.answer.Silent >= m.Silence && i.answer.Silent > 0
 	}
 	for _, one := range i.partitions {
 		topic := current.TopicByID(one.topic)
@@ -107,16 +106,15 @@ func (i *quorumCheck) decide(
 			i.needOperator = append(i.needOperator,
 				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: p.Brokers()})
 		}
-		if !s.NewGroup && len(s.Lost) == 0 && s.GivenUp == 0 {
-			continue
+		if s.NewGroup || len(s.Lost) > 0 || s.GivenUp != 0 {
+			requests = i.addChange(requests, one.topic, s.Reconfiguration)
 		}
-		requests = i.request(requests, one.topic, s.Reconfiguration)
 	}
 	return requests
 }
 
-// request adds a change to the last request, or to a new one if that is for another topic.
-func (i *quorumCheck) request(
+// addChange adds a change to the last request, or to a new one if that is for another topic.
+func (i *quorumCheck) addChange(
 	requests []controller.ForceReconfigure, topic image.TopicID, change controller.Reconfiguration,
 ) []controller.ForceReconfigure {
 	if n := len(requests); n == 0 || requests[n-1].ID != topic {
@@ -130,9 +128,9 @@ func (i *quorumCheck) request(
 // diskCheckResult decides whether the other brokers have all acknowledged records that were on the disk
 // being replaced. current is the newest image.
 func (i *quorumCheck) diskCheckResult(
-	current *image.Image, alive func(int32) bool,
+	m metadata.CheckDiskReplacement, current *image.Image, alive func(int32) bool,
 ) metadata.DiskReplacementChecked {
-	answer := metadata.DiskReplacementChecked{Token: i.diskCheck.Token, Version: i.version}
+	answer := metadata.DiskReplacementChecked{Token: m.Token, Version: i.version}
 	for _, one := range i.partitions {
 		topic := current.TopicByID(one.topic)
 		p, found := topic.Partition(one.partition.Index)
@@ -140,8 +138,8 @@ func (i *quorumCheck) diskCheckResult(
 			continue
 		}
 		check := controller.QuorumCheck{Image: current, Partition: p, States: i.states[p.Group], Alive: alive}
-		replaceable, waits := check.CanReplaceDisk(i.diskCheck.Broker)
-		name := fmt.Sprintf("%s-%d", topic.Name, p.Index)
+		replaceable, waits := check.CanReplaceDisk(m.Broker)
+		name := directoryName(topic.Name, p.Index)
 		switch {
 		case replaceable:
 		case len(waits) == 0:

@@ -122,7 +122,7 @@ func (a *Actor) onConfirmed(c *kit.Context, m group.Proposed) {
 		return
 	}
 	a.awaitReply(c, uint64(id))
-	a.options.Metadata.Tell(metadata.Submit{Request: *report.completion, ReplyTo: c.Self(), Token: uint64(id)})
+	a.submit(c, *report.completion, 0, uint64(id))
 }
 
 // onCompleted handles the controller's replies. For a reassignment, it schedules another check if the

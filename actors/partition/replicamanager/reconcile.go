@@ -6,21 +6,13 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
-// The backoff for restarting the actor of a replica.
-const (
-	restartWindow = 30 * time.Second
-	restartMin    = 10 * time.Millisecond
-	restartMax    = time.Second
-
-	// resubscribeAfter is long enough for the broker to restart the metadata actor. If the actor is still
-	// missing then, the watch reports that at once and the manager tries again.
-	resubscribeAfter = 100 * time.Millisecond
-)
+// resubscribeAfter is long enough for the broker to restart the metadata actor. If the actor is still missing
+// then, the watch reports that at once and the manager tries again.
+const resubscribeAfter = 100 * time.Millisecond
 
 // onStarted subscribes to the image and to the links; everything else follows from that.
 func (a *Actor) onStarted(c *kit.Context) {
@@ -39,14 +31,16 @@ func (a *Actor) onStarted(c *kit.Context) {
 	}
 }
 
-// onResubscribe asks the rebuilt metadata actor for the image.
-func (a *Actor) onResubscribe(c *kit.Context) { a.subscribe(c) }
-
 // subscribe watches the metadata actor and then subscribes to the image. In the opposite order, a metadata
 // actor restarted between the two steps would be watched but would not have the subscription.
 func (a *Actor) subscribe(c *kit.Context) {
 	c.Watch(a.options.Metadata)
 	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
+}
+
+// submit sends a request to the controller. A timeout of 0 stands for the default of metadata.Submit.
+func (a *Actor) submit(c *kit.Context, request any, timeout time.Duration, token uint64) {
+	a.options.Metadata.Tell(metadata.Submit{Request: request, Timeout: timeout, ReplyTo: c.Self(), Token: token})
 }
 
 // onImageChanged makes this node follow the image.
@@ -86,10 +80,9 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 // after a start of this actor.
 func (a *Actor) reconcile(c *kit.Context) {
 	gone := make(map[image.TopicID]struct{})
-	a.options.Table.Each(func(topic *partition.Topic) bool {
+	for topic := range a.options.Table.Each {
 		gone[topic.ID] = struct{}{}
-		return true
-	})
+	}
 	for id := range a.followed {
 		gone[id] = struct{}{}
 	}
@@ -176,7 +169,8 @@ func (a *Actor) followPartitions(c *kit.Context, id image.TopicID, indexes ...in
 		partitions = append(partitions, p)
 	}
 	if len(partitions) > 0 {
-		a.hostPartitions(c, topic, partitions)
+		a.reconcileWitnesses(c, topic, partitions...)
+		a.updateActors(c, id, partitions, a.updateTable(c, topic, partitions))
 	}
 	for _, p := range partitions {
 		if p.Epoch != 0 && !p.Pinned { // A format without epochs does not mark the changes of clients.
@@ -189,7 +183,7 @@ func (a *Actor) followPartitions(c *kit.Context, id image.TopicID, indexes ...in
 func (a *Actor) follow(c *kit.Context, id image.TopicID) {
 	if topic := a.image.TopicByID(id); topic != nil {
 		a.host(c, topic)
-		return
+	} else {
+		a.remove(c, id)
 	}
-	a.remove(c, id)
 }

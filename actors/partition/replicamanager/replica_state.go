@@ -41,10 +41,17 @@ var statesMethod = link.Method[[]wal.GroupID, []groupState]{
 }
 
 func encodeStateRequest(groups []wal.GroupID) []byte {
-	b := []byte{callVersion, callStates}
-	b = binary.AppendUvarint(b, uint64(len(groups)))
-	for _, id := range groups {
-		b = binary.AppendUvarint(b, uint64(id))
+	return appendList([]byte{callVersion, callStates}, groups)
+}
+
+// appendList appends the length of a list, and its numbers.
+func appendList[T ~uint64](b []byte, list []T) []byte {
+	return appendUvarints(binary.AppendUvarint(b, uint64(len(list))), list...)
+}
+
+func appendUvarints[T ~uint64](b []byte, numbers ...T) []byte {
+	for _, number := range numbers {
+		b = binary.AppendUvarint(b, uint64(number))
 	}
 	return b
 }
@@ -84,30 +91,22 @@ func encodeStates(all []groupState) []byte {
 	return b
 }
 
-func appendState(b []byte, one groupState) []byte {
-	s := &one.replicaState
+func appendState(b []byte, reported groupState) []byte {
+	s := &reported.replicaState
 	flags := flagOf(s.Leads, flagStateLeads) | flagOf(s.InstallingSnapshot, flagStateSnapshot) |
 		flagOf(s.Witness, flagStateWitness) | flagOf(s.HasFormerLog, flagStateFormerLog) |
 		flagOf(s.Abstains, flagStateAbstains) | flagOf(s.Bounds != nil, flagStateBounds)
-	b = binary.AppendUvarint(b, uint64(one.group))
-	b = append(binary.AppendUvarint(b, s.Replica), flags)
-	for _, number := range []uint64{s.LastTerm, s.Last, s.Checkpoint, uint64(len(s.Memberships))} {
-		b = binary.AppendUvarint(b, number)
-	}
+	b = append(appendUvarints(b, uint64(reported.group), s.Replica), flags)
+	b = appendUvarints(b, s.LastTerm, s.Last, s.Checkpoint, uint64(len(s.Memberships)))
 	for _, m := range s.Memberships {
 		b = binary.AppendUvarint(b, m.Index)
 		for _, ids := range [][]uint64{m.Voters, m.Outgoing, m.Learners} {
-			b = binary.AppendUvarint(b, uint64(len(ids)))
-			for _, id := range ids {
-				b = binary.AppendUvarint(b, id)
-			}
+			b = appendList(b, ids)
 		}
 	}
 	if bounds := s.Bounds; bounds != nil {
 		b = append(b, bounds.Flags)
-		for _, number := range []uint64{bounds.FloorTerm, bounds.Floor, bounds.CeilingTerm, bounds.Ceiling} {
-			b = binary.AppendUvarint(b, number)
-		}
+		b = appendUvarints(b, bounds.FloorTerm, bounds.Floor, bounds.CeilingTerm, bounds.Ceiling)
 	}
 	return b
 }

@@ -20,20 +20,14 @@ func (a *Actor) onRetain(c *kit.Context) {
 	now := c.Now().UnixMilli()
 	a.expiring = map[wal.GroupID]events.Event{}
 	silent := now - a.options.ProducerExpiration().Milliseconds()
-	a.options.Table.Each(func(topic *partition.Topic) bool {
-		for _, replica := range topic.Replicas {
-			a.retain(c, replica, now, silent)
-		}
-		return true
-	})
+	for replica := range a.eachReplica {
+		a.retain(c, replica, now, silent)
+	}
 }
 
 // retain applies retention to one replica, and expires the producers that have been idle since the time
 // silent. Both times are Unix milliseconds.
 func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent int64) {
-	if replica == nil {
-		return
-	}
 	a.guard(func() { replica.CheckFollowerRetention(now) })
 	view := replica.View()
 	if view == nil || !replica.Leadership().Ready {

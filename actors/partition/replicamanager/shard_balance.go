@@ -49,8 +49,8 @@ func (a *Actor) improvementDue() bool {
 	last := &a.moves.improvement
 	requested := a.image.Balancing() == image.BalancingOnRequest && last.version != a.image.PlacementVersion()
 	if last.planned == 0 {
-		return a.ticks >= maxOpeningTicks ||
-			(requested || a.ticks >= improveTicks) && !slices.ContainsFunc(a.localReplicas(), mover.IsOpening)
+		return a.ticks >= maxOpeningTicks || (requested || a.ticks >= improveTicks) &&
+			!slices.ContainsFunc(slices.Collect(a.eachReplica), mover.IsOpening)
 	}
 	waits := func(m *move) bool { return m.automatic() && m.phase == waiting }
 	return a.ticks-last.planned >= last.pause || last.version != a.image.PlacementVersion() ||

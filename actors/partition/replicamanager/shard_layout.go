@@ -21,17 +21,15 @@ type layout struct {
 	replicas []*partition.Replica
 }
 
-// localReplicas returns the replicas in the table, ordered by topic and partition.
-func (a *Actor) localReplicas() (replicas []*partition.Replica) {
-	a.options.Table.Each(func(topic *partition.Topic) bool {
+// eachReplica iterates over the replicas in the table, ordered by topic and partition.
+func (a *Actor) eachReplica(yield func(*partition.Replica) bool) {
+	for topic := range a.options.Table.Each {
 		for _, replica := range topic.Replicas {
-			if replica != nil {
-				replicas = append(replicas, replica)
+			if replica != nil && !yield(replica) {
+				return
 			}
 		}
-		return true
-	})
-	return replicas
+	}
 }
 
 // newLayout describes the shards that are online, with their replicas and the moves that have a destination.

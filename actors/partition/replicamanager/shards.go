@@ -1,6 +1,7 @@
 package replicamanager
 
 import (
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -68,7 +69,7 @@ func (a *Actor) chooseShard(topic *image.Topic, p image.Partition) *shard.Shard 
 // placingLayout returns the layout that counts the new replicas of this turn.
 func (a *Actor) placingLayout() *layout {
 	if a.moves.placing == nil {
-		a.moves.placing = a.newLayout(a.localReplicas())
+		a.moves.placing = a.newLayout(slices.Collect(a.eachReplica))
 	}
 	return a.moves.placing
 }

@@ -138,13 +138,13 @@ func (a *Actor) forgetGroups(c *kit.Context) {
 	for topic := range a.image.Topics() {
 		for _, p := range topic.Partitions {
 			_, mine := p.ReplicaOn(a.options.NodeID)
-			here[p.Group] = mine
+			_, witness := p.WitnessOn(a.options.NodeID)
+			here[p.Group] = mine || witness
 			for _, former := range p.Former {
 				here[former] = mine
 			}
 		}
 	}
-	a.groupsOfWitnesses(here)
 	var unknown []wal.GroupID
 	for _, s := range a.options.Shards.All() {
 		for _, group := range s.Groups {

@@ -111,9 +111,7 @@ func (a *Actor) maybeStartBarrier(c *kit.Context) {
 
 func (a *Actor) sendBarrier(c *kit.Context) {
 	a.awaitReply(c, barrierToken)
-	a.options.Metadata.Tell(metadata.Submit{
-		Request: controller.ReadBarrier(), Timeout: barrierTimeout, ReplyTo: c.Self(), Token: barrierToken,
-	})
+	a.submit(c, controller.ReadBarrier(), barrierTimeout, barrierToken)
 }
 
 // onReadBarrier lets the leaders that waited change their members. The image arrives before the reply, unless

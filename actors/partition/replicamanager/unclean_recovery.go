@@ -2,7 +2,6 @@ package replicamanager
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -57,27 +56,26 @@ var (
 
 // stateQuery collects the states of local replicas for a quorum-loss check of this node or of another one.
 type stateQuery struct {
-	pending     int
-	all         []groupState
-	peer        *link.Incoming // the call to answer; nil for a check of this node
-	quorumCheck uint64
+	pending int
+	all     []groupState
+	peer    *link.Incoming // the call to answer; nil for a check of this node
+	check   *quorumCheck
 }
 
 // recovery holds the quorum-loss checks and state queries in progress. Their numbers are never reused.
 type recovery struct {
-	last           uint64
-	checks         map[uint64]*quorumCheck
-	queries        map[uint64]*stateQuery
-	calls          map[uint64]uint64 // token of a call → number of its check
-	downSince      map[int32]time.Time
-	needOperator   map[string]struct{}  // partitions already logged as needing an operator
-	givenUp        map[wal.GroupID]bool // groups whose replicas here an operator has given up with their disk
-	checkScheduled bool
+	last         uint64
+	checks       map[uint64]*quorumCheck
+	queries      map[uint64]*stateQuery
+	calls        map[uint64]*quorumCheck // by the token of a call
+	downSince    map[int32]time.Time
+	needOperator map[string]struct{}  // partitions already logged as needing an operator
+	givenUp      map[wal.GroupID]bool // groups whose replicas here an operator has given up with their disk
 }
 
 func newRecovery() recovery {
 	return recovery{
-		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]uint64{},
+		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]*quorumCheck{},
 		downSince: map[int32]time.Time{}, needOperator: map[string]struct{}{},
 		givenUp: map[wal.GroupID]bool{},
 	}
@@ -87,62 +85,40 @@ func newRecovery() recovery {
 // from other nodes. Their other replies never have it.
 const recoveryToken = 1 << 63
 
-// onForceRemove starts a quorum-loss check of the partitions that have a replica or witness on the broker.
-func (a *Actor) onForceRemove(c *kit.Context, m ForceRemove) {
-	switch {
+// onCheckRequest starts a check of the partitions of a broker, for a ForceRemove or for the question whether
+// other brokers have all the data of its old disk.
+func (a *Actor) onCheckRequest(c *kit.Context, request kit.Request, broker int32) {
+	switch _, removes := request.(ForceRemove); {
 	case a.image == nil || a.options.Peers == nil:
-		m.Refuse(errNoCluster)
-		return
+		request.Refuse(errNoCluster)
 	case len(a.recovery.checks) >= maxChecks:
-		m.Refuse(errTooManyChecks)
-		return
-	}
-	partitions := slices.Concat(a.heldBy(m.Broker), a.witnessedBy(m.Broker))
-	a.startCheck(c, &quorumCheck{partitions: partitions, forceRemove: &m})
-}
-
-// onCheckDiskReplacement starts checking whether other brokers have all the data of a broker's old disk.
-func (a *Actor) onCheckDiskReplacement(c *kit.Context, m metadata.CheckDiskReplacement) {
-	switch {
-	case a.image == nil || a.options.Peers == nil:
-		m.Refuse(errNoCluster)
-	case len(a.recovery.checks) >= maxChecks:
-		m.Refuse(errTooManyChecks)
+		request.Refuse(errTooManyChecks)
 	default:
-		a.startCheck(c, &quorumCheck{partitions: a.heldBy(m.Broker), diskCheck: &m})
+		partitions, witnessed := heldBy(a.image, broker)
+		if removes { // Each of two lost brokers may host the witness that the partitions of the other wait for.
+			partitions = append(partitions, witnessed...)
+		}
+		a.startCheck(c, &quorumCheck{partitions: partitions, request: request})
 	}
 }
 
-// heldBy returns the partitions that a broker has a replica of.
-func (a *Actor) heldBy(broker int32) (partitions []checkedPartition) {
-	for topic := range a.image.Topics() {
+// heldBy returns the partitions that a broker has a replica of, and those of which it has only the witness.
+func heldBy(current *image.Image, broker int32) (held, witnessed []checkedPartition) {
+	for topic := range current.Topics() {
 		for _, p := range topic.Partitions {
-			if _, held := p.ReplicaOn(broker); held {
-				partitions = append(partitions, checkedPartition{topic: topic.ID, partition: p})
+			if _, is := p.ReplicaOn(broker); is {
+				held = append(held, checkedPartition{topic: topic.ID, partition: p})
+			} else if _, is := p.WitnessOn(broker); is {
+				witnessed = append(witnessed, checkedPartition{topic: topic.ID, partition: p})
 			}
 		}
 	}
-	return partitions
-}
-
-// witnessedBy returns the partitions of which a broker hosts only the witness. They are checked too,
-// because each of two lost brokers may host the witness that the partitions of the other one wait for.
-func (a *Actor) witnessedBy(broker int32) (partitions []checkedPartition) {
-	for topic := range a.image.Topics() {
-		for _, p := range topic.Partitions {
-			_, held := p.ReplicaOn(broker)
-			if _, witness := p.WitnessOn(broker); witness && !held {
-				partitions = append(partitions, checkedPartition{topic: topic.ID, partition: p})
-			}
-		}
-	}
-	return partitions
+	return held, witnessed
 }
 
 // scheduleQuorumCheck starts the checkQuorumLoss timer, unless it is running.
 func (a *Actor) scheduleQuorumCheck(c *kit.Context) {
-	if a.options.Peers != nil && !a.recovery.checkScheduled {
-		a.recovery.checkScheduled = true
+	if a.options.Peers != nil && !a.timers.Runs(checkQuorumLoss{}) {
 		a.timers.After(c, quorumCheckDelay, checkQuorumLoss{})
 	}
 }
@@ -151,7 +127,6 @@ func (a *Actor) scheduleQuorumCheck(c *kit.Context) {
 // the leaderless ones that no longer have their initial voters. Only those can have lost a disk, since a new
 // disk changes the replica ids.
 func (a *Actor) onCheckQuorumLoss(c *kit.Context) {
-	a.recovery.checkScheduled = false
 	if a.image == nil {
 		return
 	}
@@ -202,7 +177,7 @@ func (a *Actor) startCheck(c *kit.Context, one *quorumCheck) {
 			a.requestStates(c, one, node, groups)
 		}
 	}
-	a.recordStates(c, one.number, nil)
+	a.recordStates(c, one, nil)
 }
 
 // requestStates asks a node for the state of its replicas of some groups, if it can be reached.
@@ -210,12 +185,12 @@ func (a *Actor) requestStates(c *kit.Context, one *quorumCheck, node int32, grou
 	switch {
 	case node == a.options.NodeID:
 		one.pendingNodes++
-		a.queryLocal(c, groups, &stateQuery{quorumCheck: one.number})
+		a.queryLocal(c, groups, &stateQuery{check: one})
 	case a.available(node):
 		one.pendingNodes++
 		a.recovery.last++
 		token := recoveryToken | a.recovery.last
-		a.recovery.calls[token] = one.number
+		a.recovery.calls[token] = one
 		statesMethod.Send(a.options.Peers, node, groups, c.Self(), token)
 	}
 }
@@ -225,7 +200,6 @@ func (a *Actor) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) 
 	s := &a.recovery
 	s.last++
 	number := s.last
-	g.pending = 1
 	s.queries[number] = g
 	for _, id := range groups {
 		core := a.witnessCore(id)
@@ -238,11 +212,10 @@ func (a *Actor) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) 
 		}
 	}
 	a.timers.After(c, stateTimeout, stateDeadline{number})
-	a.onReplicaState(c, group.ReplicaDescribed{Token: number, Err: errNothing})
+	if g.pending == 0 {
+		a.finishQuery(c, number)
+	}
 }
-
-// errNothing marks the empty reply with which queryLocal releases its own count in stateQuery.pending.
-var errNothing = errors.New("no answer")
 
 // onReplicaState handles the state that a local replica reports.
 func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
@@ -254,18 +227,18 @@ func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
 		g.all = append(g.all, groupState{m.Group, m.State})
 	}
 	if g.pending--; g.pending == 0 {
-		a.finishQuery(c, stateDeadline{m.Token})
+		a.finishQuery(c, m.Token)
 	}
 }
 
 // finishQuery delivers the states of the local replicas, once all have responded or the deadline has
 // passed.
-func (a *Actor) finishQuery(c *kit.Context, m stateDeadline) {
-	g := a.recovery.queries[m.number]
+func (a *Actor) finishQuery(c *kit.Context, number uint64) {
+	g := a.recovery.queries[number]
 	if g == nil {
 		return
 	}
-	delete(a.recovery.queries, m.number)
+	delete(a.recovery.queries, number)
 	if g.peer != nil {
 		if a.image == nil || !a.image.Reads(image.SalvageFormat) {
 			for i := range g.all { // An older version would refuse the whole response.
@@ -275,7 +248,7 @@ func (a *Actor) finishQuery(c *kit.Context, m stateDeadline) {
 		statesMethod.Answer(*g.peer, g.all, nil)
 		return
 	}
-	a.recordStates(c, g.quorumCheck, g.all)
+	a.recordStates(c, g.check, g.all)
 }
 
 // onStateRequest handles another node's request for the states of local replicas.
@@ -292,7 +265,7 @@ func (a *Actor) onStateRequest(c *kit.Context, m link.Incoming) {
 // check. If the call failed, perhaps because the node runs an older version, the states of its replicas
 // stay unknown.
 func (a *Actor) onStateResponse(c *kit.Context, m link.Returned) bool {
-	number, is := a.recovery.calls[m.Token]
+	check, is := a.recovery.calls[m.Token]
 	if !is {
 		return false
 	}
@@ -301,54 +274,41 @@ func (a *Actor) onStateResponse(c *kit.Context, m link.Returned) bool {
 	if errors.Is(err, errStates) {
 		c.Log().Warn().Err(err).Msg("cannot decode an answer from another node")
 	}
-	a.recordStates(c, number, all)
+	a.recordStates(c, check, all)
 	return true
 }
 
 // recordStates adds one response to a check. After the last response it decides the check, and submits any
 // forced reconfigurations to the controller.
-func (a *Actor) recordStates(c *kit.Context, number uint64, all []groupState) {
-	one := a.recovery.checks[number]
-	if one == nil || one.decided {
+func (a *Actor) recordStates(c *kit.Context, check *quorumCheck, all []groupState) {
+	if !check.addStates(all) {
 		return
-	}
-	one.addStates(all)
-	if one.pendingNodes--; one.pendingNodes > 0 {
-		return
-	}
-	one.decided = true
-	if one.diskCheck != nil {
-		delete(a.recovery.checks, number)
-		one.diskCheck.ReplyTo.Tell(one.diskCheckResult(a.image, a.available))
-		return
-	}
-	gone := false
-	if m := one.forceRemove; m != nil {
-		one.answer.Token, one.answer.Silent = m.Token, a.unavailableFor(c, m.Broker)
-		gone = one.answer.Silent >= m.Silence && one.answer.Silent > 0
 	}
 	var requests []controller.ForceReconfigure
-	if one.giveUp != nil {
-		requests = a.decideGiveUp(one)
-	} else {
-		requests = one.decide(a.image, a.available, gone)
+	switch m := check.request.(type) {
+	case metadata.CheckDiskReplacement:
+		m.ReplyTo.Tell(check.diskCheckResult(m, a.image, a.available))
+	case GiveUpDisk:
+		requests = a.decideGiveUp(check, m.Force)
+	case ForceRemove:
+		check.answer.Token, check.answer.Silent = m.Token, a.unavailableFor(c, m.Broker)
+		requests = check.decide(a.image, a.available)
+	default:
+		requests = check.decide(a.image, a.available)
 	}
-	a.logNeedOperator(c, one.needOperator)
-	one.pendingTopics = len(requests)
+	a.logNeedOperator(c, check.needOperator)
 	for _, request := range requests {
-		a.options.Metadata.Tell(metadata.Submit{
-			Request: request, Timeout: reconfigureTimeout, ReplyTo: c.Self(), Token: recoveryToken | number,
-		})
+		a.submit(c, request, reconfigureTimeout, recoveryToken|check.number)
 	}
-	if one.pendingTopics == 0 {
-		a.finishCheck(one)
+	if check.pendingTopics = len(requests); len(requests) == 0 {
+		a.finishCheck(check)
 	}
 }
 
 // logNeedOperator logs, once for each partition, that recovery may lose records and needs an operator.
 func (a *Actor) logNeedOperator(c *kit.Context, needOperator []BlockedPartition) {
 	for _, one := range needOperator {
-		name := fmt.Sprintf("%s-%d", one.Topic, one.Partition)
+		name := directoryName(one.Topic, one.Partition)
 		if _, logged := a.recovery.needOperator[name]; logged {
 			continue
 		}
@@ -381,14 +341,14 @@ func (a *Actor) onReconfigured(c *kit.Context, m metadata.Submitted) {
 	}
 }
 
-func (a *Actor) finishCheck(one *quorumCheck) {
-	delete(a.recovery.checks, one.number)
-	if one.forceRemove != nil {
-		one.forceRemove.ReplyTo.Tell(one.answer)
-	}
-	if one.giveUp != nil && !one.keepsGroups {
-		one.giveUp.ReplyTo.Tell(DiskGivenUp{
-			Needed: one.needed, Waiting: one.answer.Waiting, NoRoom: one.noRoom, Err: one.answer.Err,
+func (a *Actor) finishCheck(check *quorumCheck) {
+	delete(a.recovery.checks, check.number)
+	switch m := check.request.(type) {
+	case ForceRemove:
+		m.ReplyTo.Tell(check.answer)
+	case GiveUpDisk:
+		m.ReplyTo.Tell(DiskGivenUp{
+			Needed: check.needed, Waiting: check.answer.Waiting, NoRoom: check.noRoom, Err: check.answer.Err,
 		})
 	}
 }
@@ -430,21 +390,12 @@ func (a *Actor) unavailableFor(c *kit.Context, node int32) time.Duration {
 // stopRecovery fails all requests that wait for a check or a state query, except the one that made the
 // manager panic, which kit has answered.
 func (a *Actor) stopRecovery(failed any) {
-	asked, _ := failed.(ForceRemove)
-	peer, _ := failed.(link.Incoming)
-	diskCheck, _ := failed.(metadata.CheckDiskReplacement)
-	giveUp, _ := failed.(GiveUpDisk)
-	for _, one := range a.recovery.checks {
-		if m := one.giveUp; m != nil && !m.ReplyTo.Equal(giveUp.ReplyTo) {
-			m.Refuse(kit.ErrStopped)
-		}
-		if m := one.diskCheck; m != nil && !(m.Token == diskCheck.Token && m.ReplyTo.Equal(diskCheck.ReplyTo)) {
-			m.Refuse(kit.ErrStopped)
-		}
-		if m := one.forceRemove; m != nil && !(m.Token == asked.Token && m.ReplyTo.Equal(asked.ReplyTo)) {
-			m.Refuse(kit.ErrStopped)
+	for _, check := range a.recovery.checks {
+		if check.request != nil && check.request != failed {
+			check.request.Refuse(kit.ErrStopped)
 		}
 	}
+	peer, _ := failed.(link.Incoming)
 	for _, g := range a.recovery.queries {
 		if m := g.peer; m != nil && !(m.Token == peer.Token && m.ReplyTo.Equal(peer.ReplyTo)) {
 			m.Refuse(kit.ErrStopped)

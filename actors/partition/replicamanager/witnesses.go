@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -49,7 +48,6 @@ type witnesses struct {
 	stopping   map[wal.GroupID]stoppingWitness // witnesses that it was asked to stop
 	failed     map[wal.GroupID]witnessFailure
 	describing bool // a raftactor.Describe is pending
-	scheduled  bool // the checkWitnesses timer is running
 }
 
 // stoppingWitness is a witness that is being stopped.
@@ -83,36 +81,31 @@ func (w *witnesses) needsStart(listed *partition.Witness, p image.Partition, wan
 	return !begun && listed.Group == p.Group && listed.ID == wanted
 }
 
-// reconcileWitnesses starts and stops the local witnesses of a topic to match the image. topic is nil if it
-// has been deleted.
-func (a *Actor) reconcileWitnesses(c *kit.Context, id image.TopicID, topic *image.Topic) {
-	if topic == nil {
-		var all map[int32]*partition.Witness
-		a.guard(func() { all = maps.Clone(a.options.Table.Witnesses(id)) })
-		for _, one := range kit.InOrder(all) {
-			a.stopWitness(c, id, one, true)
-			delete(a.witnesses.failed, one.Group)
-		}
-		return
-	}
-	for _, p := range topic.Partitions {
-		a.reconcileWitness(c, topic, p)
+// stopWitnessesOf stops the local witnesses of a deleted topic.
+func (a *Actor) stopWitnessesOf(c *kit.Context, topic image.TopicID) {
+	var all map[int32]*partition.Witness
+	a.guard(func() { all = maps.Clone(a.options.Table.Witnesses(topic)) })
+	for _, one := range kit.InOrder(all) {
+		a.stopWitness(c, topic, one, true)
+		delete(a.witnesses.failed, one.Group)
 	}
 }
 
-// reconcileWitness starts or stops the local witness of one partition to match the image.
-func (a *Actor) reconcileWitness(c *kit.Context, topic *image.Topic, p image.Partition) {
-	one := a.witness(topic.ID, p.Index)
-	wanted, is := p.WitnessOn(a.options.NodeID)
-	switch {
-	case one == nil && !is, !a.registered():
-	case one != nil && p.Group != one.Group:
-		a.stopWitness(c, topic.ID, one, true)
-		delete(a.witnesses.failed, one.Group)
-	case one != nil && wanted != one.ID:
-		a.stopWitness(c, topic.ID, one, true)
-	case a.witnesses.needsStart(one, p, wanted) && a.names[childName(topic.Name, p.Index)] == nil:
-		a.startWitness(c, topic, p, wanted)
+// reconcileWitnesses starts and stops the local witnesses of some partitions to match the image.
+func (a *Actor) reconcileWitnesses(c *kit.Context, topic *image.Topic, partitions ...image.Partition) {
+	for _, p := range partitions {
+		one := a.witness(topic.ID, p.Index)
+		wanted, is := p.WitnessOn(a.options.NodeID)
+		switch {
+		case one == nil && !is, !a.registered():
+		case one != nil && p.Group != one.Group:
+			a.stopWitness(c, topic.ID, one, true)
+			delete(a.witnesses.failed, one.Group)
+		case one != nil && wanted != one.ID:
+			a.stopWitness(c, topic.ID, one, true)
+		case a.witnesses.needsStart(one, p, wanted) && a.names[childName(topic.Name, p.Index)] == nil:
+			a.startWitness(c, topic, p, wanted)
+		}
 	}
 }
 
@@ -237,20 +230,18 @@ func (a *Actor) onWitnessOffline(c *kit.Context, m raftactor.Offline) {
 
 // scheduleWitnessCheck starts the checkWitnesses timer, unless it is running.
 func (a *Actor) scheduleWitnessCheck(c *kit.Context) {
-	if a.options.Peers != nil && !a.witnesses.scheduled {
-		a.witnesses.scheduled = true
+	if a.options.Peers != nil && !a.timers.Runs(checkWitnesses{}) {
 		a.timers.After(c, witnessCheckDelay, checkWitnesses{})
 	}
 }
 
 // onCheckWitnesses reports the witnesses that groups have removed, and local witnesses that have failed.
 func (a *Actor) onCheckWitnesses(c *kit.Context) {
-	a.witnesses.scheduled = false
 	if a.image == nil || !controller.WitnessesAllowed(a.image) {
 		return
 	}
 	for topic := range a.image.Topics() {
-		a.reconcileWitnesses(c, topic.ID, topic)
+		a.reconcileWitnesses(c, topic, topic.Partitions...)
 		request := controller.AssignWitnesses{ID: topic.ID, Avoid: controller.NoBroker}
 		for _, p := range topic.Partitions {
 			if left := a.leftWitnesses(p); len(left) > 0 {
@@ -263,12 +254,9 @@ func (a *Actor) onCheckWitnesses(c *kit.Context) {
 				})
 			}
 		}
-		if len(request.Left) == 0 {
-			continue
+		if len(request.Left) > 0 {
+			a.submit(c, request, assignTimeout, witnessToken)
 		}
-		a.options.Metadata.Tell(metadata.Submit{
-			Request: request, Timeout: assignTimeout, ReplyTo: c.Self(), Token: witnessToken,
-		})
 	}
 }
 
@@ -302,15 +290,4 @@ func (a *Actor) witnessCore(id wal.GroupID) kit.Address {
 		return a.options.Raft.Child("group-" + one.Name())
 	}
 	return kit.Address{}
-}
-
-// groupsOfWitnesses adds the groups whose witnesses this node has to keep.
-func (a *Actor) groupsOfWitnesses(here map[wal.GroupID]bool) {
-	for topic := range a.image.Topics() {
-		for _, p := range topic.Partitions {
-			if _, is := p.WitnessOn(a.options.NodeID); is {
-				here[p.Group] = true
-			}
-		}
-	}
 }
