@@ -5,7 +5,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -17,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/resync"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -84,46 +84,36 @@ type Peers interface {
 	Link(node int32) kit.Address // takes link.Notice and link.Call
 }
 
-// Actor is the manager. See the package comment for its card.
+// Actor is the manager. See the package comment for its card, and for what each part owns.
+//
+// A manager that hangs is replaced at once. So its parts use kit.Context.Guard for their writes to files and
+// tables, and also for their reads of those parts of the tables that have no lock.
 type Actor struct {
-	options       Options
-	image         *image.Image // nil until the metadata log has caught up after startup
-	behind        bool         // images were skipped, so the next one is reconciled in full
-	names         map[string]*hosted
-	stash         map[string]*hosted             // replicas waiting for the child of the same name to stop
-	followed      map[image.TopicID]*image.Topic // the topics as they were when their groups were tracked
-	cleared       bool                           // the scan for stray directories has run
-	strays        map[wal.GroupID]stray
+	options    Options
+	timers     resync.Timers
+	ticks      int
+	published  uint64 // the version of the node's image at the last tick
+	moveTokens uint64 // counts the requests of moves to a WAL
+	cleaner    kit.Spec
+	cleaning   kit.Restarts // restart backoff of the cleaner
+
+	// Each part uses only parts above it.
+	cluster       clusterView
+	index         groupIndex
+	places        shardPlaces
+	actors        replicaActors
+	tracker       leaderTracker
+	balancer      leaderBalancer
+	transfers     pendingTransfers
+	requests      moveRequests
+	planner       shardPlanner
 	unknown       unknownGroups
-	leaderWaiters leaderWaiters
-
-	tracked      map[wal.GroupID]*trackedPartition
-	fullSyncs    map[int32]map[wal.GroupID]struct{} // by node: groups in its full sync so far
-	unannounced  map[wal.GroupID]struct{}           // groups whose leadership is yet to be announced
-	refreshAfter time.Duration                      // current backoff of the refreshLeaders timer
-	completing   map[wal.GroupID]removalReport
-	barrier      readBarrier
-	transfers    pendingTransfers
-	expiring     map[wal.GroupID]events.Event // the deletions that the last retention sweep has proposed
-
-	linked      map[int32]time.Time // by node: when its link last came up
-	knownRoutes map[int32]route
-	paths       map[int32]int32 // by node: the neighbour that delivered its last announcement
-
-	context   *kit.Context // only for guard and for publishing events
-	timers    resync.Timers
-	links     resync.Links
-	ticks     int
-	published uint64              // the version of the node's image at the last tick
-	repeats   map[wal.GroupID]int // how often a leadership is yet to be announced again
-
-	transferQueue []wal.GroupID // groups whose leadership is to go to another node, the oldest first
-
-	recovery  recovery
-	moves     moves
-	witnesses witnesses
-	cleaner   kit.Spec
-	cleaning  kit.Restarts // restart backoff of the cleaner
+	leftovers     leftovers
+	strays        strays
+	witnesses     witnesses
+	reassignments reassignments
+	recovery      recovery
+	retention     retention
 }
 
 // Spec returns how to spawn the manager.
@@ -150,37 +140,83 @@ func Spec(options Options) kit.Spec {
 		cleaning = cleaner.Spec(one)
 	}
 	return kit.Spec{
-		New: func() kit.Actor {
-			return &Actor{
-				cleaner: cleaning, cleaning: cleanerRestarts,
-				options: options, names: map[string]*hosted{}, stash: map[string]*hosted{},
-				followed: map[image.TopicID]*image.Topic{}, strays: map[wal.GroupID]stray{},
-				tracked: map[wal.GroupID]*trackedPartition{}, fullSyncs: map[int32]map[wal.GroupID]struct{}{},
-				unannounced: map[wal.GroupID]struct{}{},
-				repeats:     map[wal.GroupID]int{},
-				completing:  map[wal.GroupID]removalReport{},
-				recovery:    newRecovery(), witnesses: newWitnesses(), moves: newMoves(),
-				knownRoutes: map[int32]route{}, paths: map[int32]int32{},
-			}
-		},
+		New:  func() kit.Actor { return &Actor{options: options, cleaner: cleaning, cleaning: cleanerRestarts} },
 		Log:  &options.Log,
 		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers, Disk: true},
 	}
 }
 
+// connect builds the parts. It waits for the first turn, since some of them need the context.
+func (a *Actor) connect(c *kit.Context) {
+	o, timers := &a.options, &a.timers
+	cluster, index, places, actors, planner := &a.cluster, &a.index, &a.places, &a.actors, &a.planner
+	a.cluster = clusterView{
+		self: o.NodeID, directory: o.Directory, metadata: o.Metadata, peers: o.Peers,
+		routes: health.Routes{Self: o.NodeID, View: o.view, Peers: o.Peers},
+		linked: map[int32]time.Time{}, downSince: map[int32]time.Time{},
+	}
+	a.index = groupIndex{
+		context: c, table: o.Table, leaders: o.Leaders, raft: o.Raft,
+		followed: map[image.TopicID]*image.Topic{}, tracked: map[wal.GroupID]*trackedPartition{},
+	}
+	a.places = shardPlaces{c, cluster, index, timers, o.Shards, o.Partitions}
+	a.actors = replicaActors{cluster, index, places, map[string]*hosted{}, map[string]*hosted{}}
+	a.tracker = leaderTracker{
+		cluster: cluster, index: index, timers: timers, moved: o.Moved, knownRoutes: map[int32]route{},
+		announcer: announcer{
+			cluster: cluster, index: index, unannounced: map[wal.GroupID]struct{}{}, repeats: map[wal.GroupID]int{},
+			fullSyncs: map[int32]map[wal.GroupID]struct{}{}, paths: map[int32]int32{},
+		},
+	}
+	a.balancer = leaderBalancer{cluster: cluster, index: index, actors: actors, timers: timers, health: o.Health}
+	a.requests = moveRequests{
+		places: places, requested: map[string]string{}, preferred: map[string]string{},
+		pins: pins{Pins: datadir.Pins{Partitions: map[string]bool{}}},
+	}
+	a.planner = shardPlanner{
+		cluster: cluster, index: index, places: places, requests: &a.requests, table: o.Moves, ticks: &a.ticks,
+		spreadAtOnce: o.SpreadAtOnce, backoffs: map[string]moveBackoff{}, overheads: map[string]int64{},
+		givenUp: map[wal.GroupID]bool{}, byName: map[string]*move{},
+	}
+	a.unknown = unknownGroups{cluster: cluster, index: index, places: places, timers: timers}
+	a.leftovers = leftovers{
+		context: c, cluster: cluster, index: index, places: places, planner: planner, actors: actors,
+		unknown: &a.unknown, ticks: &a.ticks, workers: map[string]*worker{}, removalDue: map[*mover.Leftover]int{},
+	}
+	a.strays = strays{
+		cluster: cluster, index: index, places: places, actors: actors, leftovers: &a.leftovers,
+		unknown: &a.unknown, deleted: o.Deleted, forgetting: map[wal.GroupID]stray{},
+	}
+	a.witnesses = witnesses{
+		cluster: cluster, index: index, places: places, planner: planner, actors: actors, timers: timers,
+		begun: map[wal.GroupID]struct{}{}, stopping: map[wal.GroupID]stoppingWitness{},
+		failed: map[wal.GroupID]witnessFailure{},
+	}
+	a.reassignments = reassignments{
+		cluster: cluster, actors: actors, balancer: &a.balancer, witnesses: &a.witnesses, timers: timers,
+		completing: map[wal.GroupID]removalReport{},
+	}
+	a.recovery = recovery{
+		cluster: cluster, index: index, places: places, planner: planner, timers: timers,
+		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]*quorumCheck{},
+		needOperator: map[string]struct{}{},
+	}
+	a.retention = retention{index: index}
+}
+
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	a.timers.Observe(c)
-	a.moves.placing = nil
+	a.planner.placing = nil
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
 	case Reconfigure:
-		a.configureAll()
+		a.configureAll(c)
 	case AwaitLeaders:
-		a.onAwaitLeaders(m)
+		a.tracker.onAwaitLeaders(m)
 	case partition.Led:
 		a.onLed(c, m)
 	case partition.Deleted:
@@ -192,7 +228,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case rebuild:
-		a.onRebuild(c, m)
+		a.actors.onRebuild(c, m)
 	case clean:
 		a.spawnCleaner(c)
 	case resubscribe:
@@ -200,19 +236,17 @@ func (a *Actor) Receive(c *kit.Context) {
 	case placeAgain:
 		a.onPlaceAgain(c)
 	case sweepFolders:
-		a.onSweepFolders(c)
+		a.strays.sweep(c, a.options.FindKeptFolders)
 	case sweep:
-		a.onRetain(c)
+		a.retention.sweep(c, a.options.ProducerExpiration())
 	case group.Proposed:
 		if m.Token&confirmToken != 0 {
-			a.onConfirmed(c, m)
+			a.reassignments.onConfirmed(c, m)
 		} else {
-			a.onRetained(c, m)
+			a.retention.onProposed(c, m)
 		}
 	case raftactor.Stopped:
-		if !a.onWitnessStopped(c, m) {
-			a.onStrayForgotten(c, m)
-		}
+		a.onGroupStopped(c, m)
 	case kit.Stopping:
 		a.onStopping(c)
 	default:
@@ -224,19 +258,19 @@ func (a *Actor) Receive(c *kit.Context) {
 func (a *Actor) receiveStorage(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case GiveUpDisk:
-		a.onGiveUpDisk(c, m)
+		a.recovery.onGiveUpDisk(c, m)
 	case AlterLogDirs:
 		a.onAlterLogDirs(c, m)
 	case walactor.Loaded:
 		if m.Token&moveToken != 0 {
 			a.onSourceLoaded(c, m)
 		} else {
-			a.onUnknownGroupLoaded(c, m)
+			a.unknown.onLoaded(c, m)
 		}
 	case walactor.Appended:
 		a.onDestinationWritten(c, m)
 	case copyStray:
-		a.onCopyStray(c)
+		a.unknown.onCopyStray(c)
 	default:
 		a.receiveCluster(c, m)
 	}
@@ -246,58 +280,79 @@ func (a *Actor) receiveStorage(c *kit.Context, message any) {
 func (a *Actor) receiveCluster(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case link.Up:
-		a.onUp(c, m)
+		a.tracker.onUp(c, m)
 	case link.Down:
-		a.onDown(c, m)
+		a.tracker.onDown(c, m)
 	case link.Noticed:
-		a.onNoticed(c, m, m.From)
+		a.tracker.onNoticed(c, m, m.From)
 	case link.Relayed:
-		a.onNoticed(c, m.Noticed, m.Via)
+		a.tracker.onNoticed(c, m.Noticed, m.Via)
 	case health.Changed:
-		a.followRoutes(c, m.After)
+		a.tracker.followRoutes(c, m.After)
 	case announce:
-		a.onAnnounce()
+		a.tracker.announcer.flush()
 	case refreshLeaders:
 		a.onRefreshLeaders(c)
 	case metadata.Submitted:
-		a.onCompleted(c, m)
+		a.onSubmitted(c, m)
 	case complete:
-		a.onComplete(c, m)
+		a.reassignments.onComplete(c, m.group)
 	case replyOverdue:
 		panic(errReplyLost)
 	case stopOverdue:
 		delete(a.witnesses.stopping, m.group)
 	case retryBarrier:
-		a.sendBarrier(c)
+		a.reassignments.sendBarrier(c)
 	case transferQueued:
-		a.onTransferQueued(c)
+		a.balancer.onTransferQueued(c)
 	case balance:
 		a.onBalance(c)
 	case checkWitnesses:
-		a.onCheckWitnesses(c)
+		a.witnesses.check(c)
 	case raftactor.Started:
-		a.onWitnessStarted(c, m)
+		a.witnesses.onStarted(c, m)
 	case raftactor.Described:
-		a.onWitnessesDescribed(c, m)
+		a.witnesses.onDescribed(c, m)
 	case raftactor.Offline:
-		a.onWitnessOffline(c, m)
+		a.witnesses.onOffline(c, m)
 	case TransferLeadership:
 		a.onTransferLeadership(c, m)
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case ForceRemove:
-		a.onCheckRequest(c, m, m.Broker)
+		a.recovery.onCheckRequest(c, m, m.Broker)
 	case metadata.CheckDiskReplacement:
-		a.onCheckRequest(c, m, m.Broker)
+		a.recovery.onCheckRequest(c, m, m.Broker)
 	case checkQuorumLoss:
-		a.onCheckQuorumLoss(c)
+		a.recovery.onCheckQuorumLoss(c)
 	case group.ReplicaDescribed:
-		a.onReplicaState(c, m)
+		a.recovery.onReplicaState(c, m)
 	case stateDeadline:
-		a.finishQuery(c, m.number)
+		a.recovery.finishQuery(c, m.number)
 	case group.Transferred:
 		a.onTransferred(c, m)
 	case link.Returned:
 		a.onReturned(c, m)
 	}
+}
+
+// onSubmitted passes a reply of the controller to the part that has asked.
+func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
+	a.timers.Cancel(replyOverdue{m.Token})
+	switch {
+	case m.Token&recoveryToken != 0:
+		a.recovery.onReconfigured(c, m)
+	case m.Token == barrierToken:
+		a.reassignments.onReadBarrier(c, m)
+	case m.Token != witnessToken: // The next check of the witnesses finds what is left to report.
+		a.reassignments.onCompleted(c, m)
+	}
+}
+
+// onStopping answers all requests that wait for this manager. Otherwise they would wait for their deadlines,
+// and a stopping node would wait for them.
+func (a *Actor) onStopping(c *kit.Context) {
+	a.tracker.waiters.stop(c.Failed())
+	a.transfers.stop(c.Failed())
+	a.recovery.stop(c.Failed())
 }

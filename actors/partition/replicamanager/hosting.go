@@ -2,76 +2,20 @@ package replicamanager
 
 import (
 	"slices"
-	"strconv"
-	"time"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor"
 )
-
-// hostedState says what the actor of a replica has been told to do.
-//
-//	state         the actor                           when it has stopped
-//	serving       runs the replica                    it is rebuilt
-//	pausing       stops for a move to another shard   the move goes on; the replica has stayed in the table
-//	handingOver   stops, and keeps the log            the replica of the new Raft group adopts the log
-//	deleting      stops, and removes the files        the next replica or witness of that name starts
-//	deletingNext  stops as in pausing                 another actor is built for deleting
-//
-//	from          event                               to
-//	serving       the copy on another shard is ready  pausing
-//	serving       the replica leaves the table        deleting, or handingOver if its log is adopted
-//	pausing       the replica leaves the table        deletingNext, or handingOver if its log is adopted
-//	handingOver   the adopting replica is dropped     deleting
-//	deletingNext  the actor has stopped               deleting
-//
-// An actor can fail in each state. It is then rebuilt for that state, after a backoff.
-type hostedState uint8
-
-const (
-	serving hostedState = iota
-	pausing
-	handingOver
-	deleting
-	deletingNext
-)
-
-// hosted is the state of one replica on this node.
-type hosted struct {
-	replica  *partition.Replica
-	state    hostedState
-	child    kit.Address // zero while an older actor of the same name is stopping
-	failed   bool        // the actor has failed and is not rebuilt yet
-	restarts kit.Restarts
-
-	want       group.Want            // target membership of the group
-	leadership *partition.Leadership // as of the last partition.Led
-	members    *group.MembersChanged
-	queued     bool              // the group is in Actor.transferQueue
-	leavingFor int               // in scans; see resyncReplicas
-	validated  uint64            // the last term in which this replica, as the leader, has passed a read barrier
-	released   []image.ReplicaID // dismissed witnesses whose removal from the group a quorum has confirmed
-}
-
-// deletion returns the message that stops the actor in a state other than serving.
-func (h *hosted) deletion() partition.Delete {
-	return partition.Delete{Yield: h.state == pausing || h.state == handingOver}
-}
-
-// stop tells the actor to stop as state says.
-func (h *hosted) stop(state hostedState) {
-	h.state = state
-	h.child.Tell(h.deletion())
-}
 
 // host creates and deletes the local replicas of a topic to match the image.
 func (a *Actor) host(c *kit.Context, topic *image.Topic) {
-	a.reconcileWitnesses(c, topic, topic.Partitions...)
+	a.witnesses.reconcile(c, topic, topic.Partitions...)
 	gone := a.updateTable(c, topic, topic.Partitions)
-	a.configure(topic)
-	a.trackTopic(c, topic)
+	a.configure(c, topic)
+	a.tracker.trackTopic(c, topic)
 	a.updateActors(c, topic.ID, topic.Partitions, gone)
 }
 
@@ -82,8 +26,8 @@ func (a *Actor) host(c *kit.Context, topic *image.Topic) {
 func (a *Actor) updateTable(
 	c *kit.Context, topic *image.Topic, partitions []image.Partition,
 ) (gone []*partition.Replica) {
-	known, mine := a.options.Table.TopicByID(topic.ID), a.registered()
-	differs := func(p image.Partition) bool { return mine && !a.matches(known.Replica(p.Index), p) }
+	known, mine := a.options.Table.TopicByID(topic.ID), a.cluster.registered()
+	differs := func(p image.Partition) bool { return mine && !a.places.matches(known.Replica(p.Index), p) }
 	complete := known != nil && len(known.Replicas) == len(topic.Partitions)
 	if complete && !slices.ContainsFunc(partitions, differs) {
 		return nil
@@ -93,7 +37,7 @@ func (a *Actor) updateTable(
 	if known != nil {
 		copy(next.Replicas, known.Replicas)
 	}
-	config := a.options.Configure(a.image, topic)
+	config := a.options.Configure(a.cluster.image, topic)
 	added := false
 	var moved []*partition.Replica
 	for _, p := range partitions {
@@ -101,39 +45,25 @@ func (a *Actor) updateTable(
 			continue
 		}
 		old := known.Replica(p.Index)
-		if next.Replicas[p.Index] = nil; old != nil && a.isAssigned(old, p) {
+		if next.Replicas[p.Index] = nil; old != nil && a.cluster.isAssigned(old, p) {
 			moved = append(moved, old)
 		} else if old != nil {
 			gone = append(gone, old)
 		}
-		if id, here := p.ReplicaOn(a.options.NodeID); here && !a.witnessStays(topic.ID, p) {
+		if id, here := p.ReplicaOn(a.options.NodeID); here && !a.index.witnessStays(topic.ID, p) {
 			fresh := a.newReplica(c, topic, p, id, config)
 			fresh.Reopens = old != nil && old.Log() != nil && fresh.Succeeds(old)
 			next.Replicas[p.Index], added = fresh, true
 		}
 	}
-	if added && !a.savePlaces(c) {
+	if added && !a.places.save(c) {
 		return nil
 	}
-	a.guard(func() { a.options.Table.Put(next) })
+	c.Guard(func() { a.options.Table.Put(next) })
 	for _, old := range moved {
 		a.forgetMove(c, old)
 	}
 	return gone
-}
-
-// matches reports whether replica, which may be nil, is what a partition assigns to this node, and is on the
-// right shard.
-func (a *Actor) matches(replica *partition.Replica, p image.Partition) bool {
-	return a.isAssigned(replica, p) && (replica == nil || !a.hasMoved(replica))
-}
-
-func (a *Actor) isAssigned(replica *partition.Replica, p image.Partition) bool {
-	id, here := p.ReplicaOn(a.options.NodeID)
-	if replica == nil {
-		return !here
-	}
-	return here && replica.Group == p.Group && replica.ID == uint64(id)
 }
 
 // updateActors deletes the replicas that are gone, and runs those that the table has for some partitions.
@@ -143,18 +73,12 @@ func (a *Actor) updateActors(
 	for _, replica := range gone {
 		a.retire(c, replica)
 	}
-	known, mine := a.options.Table.TopicByID(topic), a.registered()
+	known, mine := a.options.Table.TopicByID(topic), a.cluster.registered()
 	for _, p := range partitions {
-		if replica := known.Replica(p.Index); replica != nil && mine && a.matches(replica, p) {
+		if replica := known.Replica(p.Index); replica != nil && mine && a.places.matches(replica, p) {
 			a.ensureHosted(c, p, replica)
 		}
 	}
-}
-
-// registered reports whether the image knows this node with the data directory that it has.
-func (a *Actor) registered() bool {
-	broker := a.image.Broker(a.options.NodeID)
-	return a.options.Directory == [16]byte{} || broker != nil && broker.Directory == a.options.Directory
 }
 
 // newReplica returns the handle of a new replica. An initial voter of the group is given the list of all
@@ -171,7 +95,7 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())
 	}
-	a.on(a.place(topic, p, id)).PlaceOn(replica)
+	a.places.on(a.planner.place(topic, p, id)).PlaceOn(replica)
 	replica.Core = a.options.Raft.Child("group-" + replica.Name())
 	replica.Waiters = byName(c).Child(childName(topic.Name, p.Index))
 	return replica
@@ -188,64 +112,27 @@ func byName(c *kit.Context) kit.Address {
 
 // ensureHosted starts the actor of a replica if necessary, and sends the Raft group its target membership.
 func (a *Actor) ensureHosted(c *kit.Context, p image.Partition, replica *partition.Replica) {
-	one := a.hosting(replica)
+	one := a.actors.hosting(replica)
 	if one == nil && a.holdsBack(replica) {
 		return
 	}
 	if one == nil {
-		a.takeOverLeftover(replica)
+		a.leftovers.handOver(replica)
 		one = &hosted{replica: replica, want: targetMembers(p, 0), restarts: partitionRestarts}
-		a.start(c, one)
+		a.actors.start(c, one)
 	}
-	a.syncGroup(c, p, one)
-}
-
-// hosting returns the state of a replica, nil if it is not hosted.
-func (a *Actor) hosting(replica *partition.Replica) *hosted {
-	name := childName(replica.Topic, replica.Partition)
-	for _, one := range []*hosted{a.names[name], a.stash[name]} {
-		if one != nil && one.replica == replica {
-			return one
-		}
-	}
-	return nil
-}
-
-// start spawns the actor of a replica. If an older actor of the same name still runs, the start is
-// postponed until it has stopped, because both use the same directory.
-func (a *Actor) start(c *kit.Context, one *hosted) {
-	name := childName(one.replica.Topic, one.replica.Partition)
-	if older := a.names[name]; older != nil {
-		a.stash[name] = one
-		return
-	}
-	a.names[name] = one
-	a.spawn(c, name, one)
-}
-
-// spawn builds the actor of a replica.
-func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
-	one.failed = false
-	options := a.on(partition.ShardOf(one.replica))
-	if one.state != serving {
-		one.child = c.Spawn(name, partition.DeletionSpec(one.replica, options, one.deletion()))
-		return
-	}
-	one.child = c.Spawn(name, partition.Spec(one.replica, options))
-	if one.replica.Want() != nil || one.lacksTarget() {
-		one.child.Tell(partition.SetMembers{Want: one.want})
-	}
+	a.reassignments.syncGroup(c, p, one)
 }
 
 // remove deletes the replicas of a topic that is gone and takes it out of the tables at once.
 func (a *Actor) remove(c *kit.Context, id image.TopicID) {
-	a.untrackTopic(id)
-	a.stopWitnessesOf(c, id)
+	a.tracker.untrackTopic(c, id)
+	a.witnesses.stopTopic(c, id)
 	topic := a.options.Table.TopicByID(id)
 	if topic == nil {
 		return
 	}
-	a.guard(func() { a.options.Table.Drop(topic) })
+	c.Guard(func() { a.options.Table.Drop(topic) })
 	for _, replica := range topic.Replicas {
 		if replica != nil {
 			a.retire(c, replica)
@@ -254,46 +141,27 @@ func (a *Actor) remove(c *kit.Context, id image.TopicID) {
 }
 
 // retire deletes a replica that is no longer assigned to this node. Its log is kept if the replica of a new
-// Raft group adopts it. A replica hosted by an earlier incarnation of the manager gets an actor just for
-// the deletion.
+// Raft group adopts it.
 func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
-	name := childName(replica.Topic, replica.Partition)
 	next := a.options.Table.LookupID(replica.TopicID, replica.Partition)
 	keepLog := next != nil && next.Succeeds(replica)
 	if a.forgetMove(c, replica); !keepLog {
-		a.dropRequest(replica.Name())
-		delete(a.moves.backoffs, replica.Name())
+		a.requests.drop(replica.Name())
+		delete(a.planner.backoffs, replica.Name())
 	}
 	if next == nil {
-		a.moves.pins.set(false, replica.Name())
+		a.requests.pins.set(false, replica.Name())
 	}
-	state, afterPause := deleting, deletingNext
-	if keepLog {
-		state, afterPause = handingOver, handingOver
+	if a.actors.dismiss(c, replica, keepLog) {
+		a.tracker.withdraw(c, replica)
 	}
-	if one := a.stash[name]; one != nil && one.replica == replica {
-		delete(a.stash, name)
-		if older := a.names[name]; older.state == handingOver && !keepLog {
-			older.stop(deleting)
-		}
-		return
-	}
-	switch one := a.names[name]; {
-	case one == nil:
-		a.start(c, &hosted{replica: replica, state: state, restarts: partitionRestarts})
-	case one.replica == replica && one.state == serving:
-		one.stop(state)
-	case one.replica == replica && one.state == pausing:
-		one.state = afterPause
-	}
-	a.withdrawLeadership(c, replica)
 }
 
 // configure publishes the effective configuration of a topic to its replicas.
-func (a *Actor) configure(topic *image.Topic) {
+func (a *Actor) configure(c *kit.Context, topic *image.Topic) {
 	if known := a.options.Table.TopicByID(topic.ID); known != nil {
-		a.guard(func() {
-			config := a.options.Configure(a.image, topic)
+		c.Guard(func() {
+			config := a.options.Configure(a.cluster.image, topic)
 			for _, replica := range known.Replicas {
 				if replica != nil {
 					replica.Reconfigure(config)
@@ -305,58 +173,34 @@ func (a *Actor) configure(topic *image.Topic) {
 
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	a.onMoverFailed(c, m.Who.Name())
-	if child := a.names[m.Who.Name()]; child != nil {
+	if child := a.actors.names[m.Who.Name()]; child != nil {
 		child.failed = true
 	}
 }
 
-// onTerminated starts a replica that waited for the name of the stopped child, restarts a child that
-// failed, or subscribes again if the metadata actor has stopped.
+// onTerminated subscribes again if the metadata actor has stopped, and otherwise follows the end of a child.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
-	if m.Who.Equal(a.options.Metadata) {
-		a.timers.After(c, resubscribeAfter, resubscribe{})
-		return
-	}
 	name := m.Who.Name()
-	if name == nameCleaner {
+	switch local := a.actors.names[name]; {
+	case m.Who.Equal(a.options.Metadata):
+		a.timers.After(c, resubscribeAfter, resubscribe{})
+	case name == nameCleaner:
 		wait, _ := a.cleaning.Failed(c.Now()) // without a limit there is always a wait
 		a.timers.After(c, wait, clean{})
-		return
-	}
-	one := a.names[name]
-	if a.onMoverTerminated(c, name) || one == nil {
-		return
-	}
-	if one.failed || one.state == serving || one.state == deletingNext {
-		if one.state == deletingNext {
-			one.state = deleting
+	case strings.HasPrefix(name, moverPrefix):
+		a.onMoverTerminated(c, name[len(moverPrefix):])
+	case local == nil:
+	case local.terminated():
+		wait, _ := local.restarts.Failed(c.Now()) // There is no limit. The Raft group keeps running meanwhile.
+		a.timers.After(c, wait, rebuild{local})
+	case local.state == pausing:
+		delete(a.actors.names, name)
+		a.onSourceStopped(c, local)
+	case !a.actors.startNext(c, name):
+		topic := a.cluster.image.TopicByID(local.replica.TopicID)
+		if p, found := topic.Partition(local.replica.Partition); found {
+			a.witnesses.reconcile(c, topic, p)
 		}
-		wait, _ := one.restarts.Failed(c.Now()) // There is no limit. The Raft group keeps running meanwhile.
-		a.timers.After(c, wait, rebuild{one})
-		return
-	}
-	delete(a.names, name)
-	if one.state == pausing {
-		a.onSourceStopped(c, one)
-		return
-	}
-	if next := a.stash[name]; next != nil {
-		delete(a.stash, name)
-		a.start(c, next)
-		return
-	}
-	topic := a.image.TopicByID(one.replica.TopicID)
-	if p, found := topic.Partition(one.replica.Partition); found {
-		a.reconcileWitnesses(c, topic, p)
-	}
-}
-
-// onRebuild respawns the actor of a replica after its backoff. If the replica was deleted meanwhile, the
-// new actor completes the deletion.
-func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
-	name := childName(m.one.replica.Topic, m.one.replica.Partition)
-	if a.names[name] == m.one {
-		a.spawn(c, name, m.one)
 	}
 }
 
@@ -367,15 +211,29 @@ func (a *Actor) onDeleted(c *kit.Context, m partition.Deleted) {
 			Msg("cannot remove the files of a deleted partition")
 		return
 	}
-	a.release(m.Replica.Group)
+	a.places.release(m.Replica.Group)
 }
 
-// partitionRestarts is the restart backoff of a replica's actor.
-var partitionRestarts = kit.Restarts{
-	Limit: kit.NoLimit, Within: 30 * time.Second, Min: 10 * time.Millisecond, Max: time.Second,
+// onLed handles a change of leader, ISR or membership that a local replica reports. When the leader shrinks
+// or expands the ISR, this is where the new ISR enters the table of leaders and is queued for announcement
+// to the other nodes. The controller takes no part.
+func (a *Actor) onLed(c *kit.Context, m partition.Led) {
+	one := a.actors.hosting(m.Replica)
+	if one == nil || one.state != serving {
+		return
+	}
+	one.leadership, one.members = m.Replica.Leadership(), m.Replica.Members()
+	a.tracker.learn(c, m.Replica.Group, one.leadership, a.options.NodeID)
+	if p, current := a.actors.assigned(m.Replica.Group); current == one {
+		a.reassignments.syncGroup(c, p, one)
+	}
 }
 
-func childName(topic string, index int32) string { return "partition-" + directoryName(topic, index) }
-
-// directoryName returns what partition.Replica.Name does.
-func directoryName(topic string, index int32) string { return topic + "-" + strconv.Itoa(int(index)) }
+// onGroupStopped starts whatever has waited for a witness to stop, or goes on with the removal of a stray.
+func (a *Actor) onGroupStopped(c *kit.Context, m raftactor.Stopped) {
+	if ended, is := a.witnesses.stopping[m.Group]; !is {
+		a.strays.onForgotten(c, m)
+	} else if a.witnesses.onStopped(c, m, ended) {
+		a.followPartitions(c, ended.topic, ended.index)
+	}
+}

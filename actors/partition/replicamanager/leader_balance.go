@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -36,73 +37,72 @@ const (
 // transferQueued is the timer message that starts the next transfers. The timer runs while any are queued.
 type transferQueued struct{}
 
-// onBalance runs the periodic checks.
-func (a *Actor) onBalance(c *kit.Context) {
-	a.sweepLeaders()
-	a.followRoutes(c, a.options.view())
-	a.syncIndirect()
-	a.scheduleWitnessCheck(c)
-	if a.image != nil {
-		a.checkLeaderships(c)
-	}
+// leaderBalancer queues the leaderships that another node should have, and starts their transfers.
+type leaderBalancer struct {
+	cluster *clusterView
+	index   *groupIndex
+	actors  *replicaActors
+	timers  *resync.Timers
+	health  *health.Monitor
+	queue   []wal.GroupID // the oldest first
 }
 
-// checkLeaderships queues every leadership that another node should have.
-func (a *Actor) checkLeaderships(c *kit.Context) {
-	for topic := range a.options.Table.Each {
-		current := a.image.TopicByID(topic.ID)
+// checkAll queues every leadership that another node should have.
+func (lb *leaderBalancer) checkAll(c *kit.Context) {
+	for topic := range lb.index.table.Each {
+		current := lb.cluster.image.TopicByID(topic.ID)
 		for index, replica := range topic.Replicas {
 			if p, found := current.Partition(int32(index)); found {
-				a.checkLeadership(c, p, replica)
+				lb.check(c, p, replica)
 			}
 		}
 	}
 }
 
-// checkLeadership queues the leadership of a replica, which may be nil, if another node should have it.
-func (a *Actor) checkLeadership(c *kit.Context, p image.Partition, replica *partition.Replica) {
-	if _, found := a.betterLeader(p, replica); !found {
+// check queues the leadership of a replica, which may be nil, if another node should have it.
+func (lb *leaderBalancer) check(c *kit.Context, p image.Partition, replica *partition.Replica) {
+	if _, found := lb.betterLeader(p, replica); !found {
 		return
 	}
-	one := a.hosting(replica)
+	one := lb.actors.hosting(replica)
 	if one == nil || one.queued {
 		return
 	}
-	if len(a.transferQueue) == 0 {
-		a.timers.After(c, transferInterval, transferQueued{})
+	if len(lb.queue) == 0 {
+		lb.timers.After(c, transferInterval, transferQueued{})
 	}
-	one.queued, a.transferQueue = true, append(a.transferQueue, p.Group)
+	one.queued, lb.queue = true, append(lb.queue, p.Group)
 }
 
 // onTransferQueued starts the next transfers, as far as they are still wanted.
-func (a *Actor) onTransferQueued(c *kit.Context) {
-	count := min(len(a.transferQueue), maxBalanceTransfers)
-	for _, id := range a.transferQueue[:count] {
-		p, one := a.assigned(id)
+func (lb *leaderBalancer) onTransferQueued(c *kit.Context) {
+	count := min(len(lb.queue), maxBalanceTransfers)
+	for _, id := range lb.queue[:count] {
+		p, one := lb.actors.assigned(id)
 		if one == nil {
 			continue
 		}
 		one.queued = false
-		if to, found := a.betterLeader(p, one.replica); found {
+		if to, found := lb.betterLeader(p, one.replica); found {
 			one.replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self()})
 		}
 	}
-	if a.transferQueue = a.transferQueue[count:]; len(a.transferQueue) > 0 {
-		a.timers.After(c, transferInterval, transferQueued{})
+	if lb.queue = lb.queue[count:]; len(lb.queue) > 0 {
+		lb.timers.After(c, transferInterval, transferQueued{})
 	}
 }
 
 // onTransferFailed tries again if this node is in maintenance. Otherwise the periodic check does, because
 // writes wait during each attempt.
-func (a *Actor) onTransferFailed(c *kit.Context, id wal.GroupID) {
-	if p, one := a.assigned(id); one != nil && a.avoidsLeading(a.options.NodeID) {
-		a.checkLeadership(c, p, one.replica)
+func (lb *leaderBalancer) onTransferFailed(c *kit.Context, id wal.GroupID) {
+	if p, one := lb.actors.assigned(id); one != nil && lb.cluster.avoidsLeading(lb.cluster.self) {
+		lb.check(c, p, one.replica)
 	}
 }
 
-// betterLeader reports whether replica leads its partition although a voter in the ISR should. to is the
-// preferred replica, or 0 if the group is to choose, which spreads the leaderships evenly.
-func (a *Actor) betterLeader(p image.Partition, replica *partition.Replica) (to uint64, found bool) {
+// betterLeader reports whether replica leads its partition although a voter in the ISR should. It returns
+// the preferred replica, or 0 if the group is to choose, which spreads the leaderships evenly.
+func (lb *leaderBalancer) betterLeader(p image.Partition, replica *partition.Replica) (uint64, bool) {
 	if replica == nil {
 		return 0, false
 	}
@@ -112,43 +112,41 @@ func (a *Actor) betterLeader(p image.Partition, replica *partition.Replica) (to 
 	}
 	eligible := func(id uint64) bool {
 		node := image.ReplicaID(id).Broker()
-		return node != a.options.NodeID && l.HasInSync(node) && a.canLead(node) && !a.avoidsLeading(node)
+		return node != lb.cluster.self && l.HasInSync(node) && lb.cluster.canLead(node)
 	}
-	preferred, healthy := uint64(p.Preferred()), a.options.Health.Grade(p.Preferred().Broker()) == health.Healthy
+	preferred, healthy := uint64(p.Preferred()), lb.health.Grade(p.Preferred().Broker()) == health.Healthy
 	if healthy && slices.Contains(members.Voters, preferred) && eligible(preferred) {
 		return preferred, true
 	}
-	if to := a.leaderInRacks(p, replica, members.Voters, eligible); to != 0 {
+	if to := lb.leaderInRacks(p, replica, members.Voters, eligible); to != 0 {
 		return to, true
 	}
-	return 0, a.avoidsLeading(a.options.NodeID) && slices.ContainsFunc(members.Voters, eligible)
+	return 0, lb.cluster.avoidsLeading(lb.cluster.self) && slices.ContainsFunc(members.Voters, eligible)
 }
 
 // leaderInRacks returns a healthy voter in a rack that the topic prefers, if this node should not lead or is
 // in none of them. It returns 0 otherwise. Such a voter stands in for a preferred replica that cannot lead.
-func (a *Actor) leaderInRacks(
+func (lb *leaderBalancer) leaderInRacks(
 	p image.Partition, replica *partition.Replica, voters []uint64, eligible func(uint64) bool,
 ) uint64 {
-	self := a.options.NodeID
-	if p.Pinned || p.Preferred().Broker() == self && !a.avoidsLeading(self) {
+	self := lb.cluster.self
+	if p.Pinned || p.Preferred().Broker() == self && !lb.cluster.avoidsLeading(self) {
 		return 0
 	}
-	racks := kafkaconfig.LeaderRacksOf(kafkaconfig.LayersOf(a.image, self, nil, nil),
-		a.image.TopicByID(replica.TopicID))
+	racks := kafkaconfig.LeaderRacksOf(kafkaconfig.LayersOf(lb.cluster.image, self, nil, nil),
+		lb.cluster.image.TopicByID(replica.TopicID))
 	inRacks := func(node int32) bool {
-		return a.image.Broker(node) != nil && slices.Contains(racks, a.image.Broker(node).Rack)
+		return lb.cluster.image.Broker(node) != nil && slices.Contains(racks, lb.cluster.image.Broker(node).Rack)
 	}
-	if inRacks(self) && !a.avoidsLeading(self) {
+	if inRacks(self) && !lb.cluster.avoidsLeading(self) {
 		return 0
 	}
 	candidates := slices.DeleteFunc(slices.Clone(voters), func(id uint64) bool {
 		node := image.ReplicaID(id).Broker()
-		return !inRacks(node) || !eligible(id) || a.options.Health.Grade(node) != health.Healthy
+		return !inRacks(node) || !eligible(id) || lb.health.Grade(node) != health.Healthy
 	})
 	if len(candidates) == 0 {
 		return 0
 	}
 	return candidates[uint64(p.Group)%uint64(len(candidates))]
 }
-
-func (a *Actor) avoidsLeading(node int32) bool { return a.image.AvoidsLeading(node) }

@@ -11,23 +11,20 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 )
 
-// This file publishes the changes of leaders and of the ISR. Every node learns of each one. A node says
+// This file describes the changes of leaders and of the ISR. Every node learns of each one. A node says
 // nothing of its own loss, since it may learn of that much later.
 
 // catchUpTime is how long the leaderships of a node whose link has come up may be old news.
 const catchUpTime = 2 * time.Second
 
-// publishLeaderChange follows the election of a leader on another node than the one before.
-func (a *Actor) publishLeaderChange(topic *image.Topic, index, from, to int32) {
-	if from == a.options.NodeID || a.context.Now().Sub(a.linked[to]).Abs() < catchUpTime {
-		return
-	}
+// leaderChangeEvent describes the election of a leader on another node than the one before.
+func (v *clusterView) leaderChangeEvent(topic *image.Topic, index, from, to int32) events.Event {
 	e := events.OfNode(events.LeadersMoved, from, "has lost leaderships to other nodes")
 	e.Nodes, e.Topics, e.Count, e.Key = []int32{from, to}, []string{topic.Name}, 1, fmt.Sprint(from)
 	switch p, _ := topic.Partition(index); {
-	case a.troubleOf(from) != "":
-		e.Cause = a.troubleOf(from)
-	case a.image != nil && (a.image.AvoidsLeading(from) || a.image.StateOf(from) != image.Active):
+	case v.troubleOf(from) != "":
+		e.Cause = v.troubleOf(from)
+	case v.image.AvoidsLeading(from) || v.image.StateOf(from) != image.Active:
 		e.Cause = "it is in maintenance or is being removed"
 	case !slices.Contains(image.BrokersOf(p.Target()), from):
 		e.Cause = "its replicas move to other nodes"
@@ -37,18 +34,18 @@ func (a *Actor) publishLeaderChange(topic *image.Topic, index, from, to int32) {
 	default:
 		e.Cause = "it did not answer in time, or was asked to hand them over"
 	}
-	a.context.Publish(e)
+	return e
 }
 
 // troubleOf says what is known to be wrong with a node, or returns "".
-func (a *Actor) troubleOf(node int32) string {
+func (v *clusterView) troubleOf(node int32) string {
 	switch {
-	case a.options.Peers != nil && a.options.Peers.Leaving(node):
+	case v.peers != nil && v.peers.Leaving(node):
 		return "it stops in order"
-	case !a.alive(node):
+	case !v.alive(node):
 		return "it is unreachable"
 	}
-	for _, cause := range a.options.view().Node(node).Causes {
+	for _, cause := range v.routes.View().Node(node).Causes {
 		if cause.Grade > health.Healthy { // Its text may name a topic.
 			return "it is unhealthy (" + string(cause.Kind) + ")"
 		}
@@ -56,43 +53,38 @@ func (a *Actor) troubleOf(node int32) string {
 	return ""
 }
 
-// publishISRChange compares two reports of one leader, since a new leader starts as the only member of its
-// ISR.
-func (a *Actor) publishISRChange(tracked *trackedPartition, before, next *partition.Leadership) {
-	topic := a.followed[tracked.topic]
-	if topic == nil || next.InSync == nil {
-		return
-	}
-	publish := func(e events.Event) {
+// isrEvents describes the changes of an ISR, and updates tracked.lagging. Only two reports of one leader show
+// that a node has left, since a new leader starts as the only member of its ISR.
+func (v *clusterView) isrEvents(
+	topic *image.Topic, tracked *trackedPartition, before, next *partition.Leadership,
+) (all []events.Event) {
+	add := func(e events.Event) {
 		e.Topics, e.Count, e.Key = []string{topic.Name}, 1, fmt.Sprint(e.Nodes[0])
-		a.context.Publish(e)
+		all = append(all, e)
 	}
 	tracked.lagging = slices.DeleteFunc(tracked.lagging, func(node int32) bool {
 		if next.HasInSync(node) {
-			publish(events.OfNode(events.ISRExpanded, node, "has caught up, and is back in the ISR"))
+			add(events.OfNode(events.ISRExpanded, node, "has caught up, and is back in the ISR"))
 		}
 		return next.HasInSync(node)
 	})
 	if before.Node != next.Node || before.Epoch != next.Epoch {
-		return
+		return all
 	}
 	p, _ := topic.Partition(tracked.index)
-	if p.Reassigning() || slices.ContainsFunc(before.InSync, a.isLeaving) { // This node's image may lag behind.
-		return
+	if p.Reassigning() || slices.ContainsFunc(before.InSync, v.isLeaving) { // This node's image may lag behind.
+		return all
 	}
 	for _, node := range before.InSync {
-		if next.HasInSync(node) || node == a.options.NodeID || !slices.Contains(image.BrokersOf(p.Target()), node) {
+		if next.HasInSync(node) || node == v.self || !slices.Contains(image.BrokersOf(p.Target()), node) {
 			continue
 		}
-		left := events.OfNode(events.ISRShrunk, node, "has left the ISR").Because(a.troubleOf(node))
+		left := events.OfNode(events.ISRShrunk, node, "has left the ISR").Because(v.troubleOf(node))
 		if left.Cause == "" {
 			left.Cause = "it lags, or its leaders do not reach it"
 		}
 		tracked.lagging = append(tracked.lagging, node)
-		publish(left)
+		add(left)
 	}
-}
-
-func (a *Actor) isLeaving(node int32) bool {
-	return a.image != nil && (a.image.StateOf(node) == image.Draining || a.image.StateOf(node) == image.Removed)
+	return all
 }

@@ -8,7 +8,9 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -35,11 +37,26 @@ type trackedPartition struct {
 	lagging []int32 // the nodes that are known to have left the ISR
 }
 
+// leaderTracker keeps the table of leaders up to date from the reports of the local replicas and from the
+// announcements of other nodes. waiters counts exactly the tracked partitions that are not ready.
+type leaderTracker struct {
+	cluster   *clusterView
+	index     *groupIndex
+	timers    *resync.Timers
+	moved     kit.Address // see Options.Moved
+	announcer announcer
+	waiters   leaderWaiters
+
+	links        resync.Links
+	knownRoutes  map[int32]route
+	refreshAfter time.Duration // current backoff of the refreshLeaders timer
+}
+
 // trackTopic starts tracking the leaders of a topic's partitions that are new or have a new Raft group.
 // Their leaders may have been announced already.
-func (a *Actor) trackTopic(c *kit.Context, topic *image.Topic) {
-	before := a.followed[topic.ID]
-	a.followed[topic.ID] = topic
+func (lt *leaderTracker) trackTopic(c *kit.Context, topic *image.Topic) {
+	before := lt.index.followed[topic.ID]
+	lt.index.followed[topic.ID] = topic
 	unready := 0
 	for _, p := range topic.Partitions {
 		old, known := before.Partition(p.Index)
@@ -48,140 +65,115 @@ func (a *Actor) trackTopic(c *kit.Context, topic *image.Topic) {
 		}
 		leader := int32(partition.NoLeader)
 		if known {
-			leader = a.tracked[old.Group].leader
-			if !a.tracked[old.Group].ready {
+			leader = lt.index.tracked[old.Group].leader
+			if !lt.index.tracked[old.Group].ready {
 				unready--
 			}
-			a.forget(old.Group)
+			lt.forget(c, old.Group)
 		}
 		one := &trackedPartition{
-			topic: topic.ID, index: p.Index, ready: a.served(a.options.Leaders.Of(p.Group)), leader: leader,
+			topic: topic.ID, index: p.Index, ready: lt.cluster.served(lt.index.leaders.Of(p.Group)), leader: leader,
 		}
-		a.tracked[p.Group] = one
+		lt.index.tracked[p.Group] = one
 		if !one.ready {
 			unready++
 		}
-		if known := a.options.Leaders.Of(p.Group); known.Node != partition.NoLeader {
-			a.tellMoved(p.Group, known)
+		if known := lt.index.leaders.Of(p.Group); known.Node != partition.NoLeader {
+			lt.tellMoved(c, p.Group, known)
 		}
 	}
-	a.leaderWaiters.topicAdded(topic.ID, unready)
+	lt.waiters.topicAdded(topic.ID, unready)
 	if unready > 0 {
-		a.scheduleRefresh(c)
+		lt.scheduleRefresh(c)
 	}
 }
 
 // onAwaitLeaders registers the request, without topics that were deleted since the caller read its image.
-func (a *Actor) onAwaitLeaders(m AwaitLeaders) {
-	if a.image != nil && m.Last < a.image.NextGroup() {
+func (lt *leaderTracker) onAwaitLeaders(m AwaitLeaders) {
+	if lt.cluster.image != nil && m.Last < lt.cluster.image.NextGroup() {
 		m.Topics = slices.DeleteFunc(slices.Clone(m.Topics), func(id image.TopicID) bool {
-			return a.image.TopicByID(id) == nil
+			return lt.cluster.image.TopicByID(id) == nil
 		})
 	}
-	a.leaderWaiters.add(m)
+	lt.waiters.add(m)
 }
 
 // untrackTopic stops tracking the partitions of a deleted topic.
-func (a *Actor) untrackTopic(id image.TopicID) {
-	if topic := a.followed[id]; topic != nil {
-		delete(a.followed, id)
+func (lt *leaderTracker) untrackTopic(c *kit.Context, id image.TopicID) {
+	if topic := lt.index.followed[id]; topic != nil {
+		delete(lt.index.followed, id)
 		for _, p := range topic.Partitions {
-			a.forget(p.Group)
+			lt.forget(c, p.Group)
 		}
 	}
-	a.leaderWaiters.topicRemoved(id) // A request may wait for one that came and went between two images.
+	lt.waiters.topicRemoved(id) // A request may wait for one that came and went between two images.
 }
 
 // forget drops the leadership of a group that does not belong to a partition any more.
-func (a *Actor) forget(id wal.GroupID) {
-	delete(a.tracked, id)
-	delete(a.unannounced, id)
-	delete(a.repeats, id)
-	a.guard(func() { a.options.Leaders.Forget(id) })
+func (lt *leaderTracker) forget(c *kit.Context, id wal.GroupID) {
+	delete(lt.index.tracked, id)
+	delete(lt.announcer.unannounced, id)
+	delete(lt.announcer.repeats, id)
+	c.Guard(func() { lt.index.leaders.Forget(id) })
 }
 
-// sweepLeaders drops the leaderships of deleted partitions, which late announcements may have added again.
-func (a *Actor) sweepLeaders() {
-	if a.image == nil {
+// sweep drops the leaderships of deleted partitions, which late announcements may have added again.
+func (lt *leaderTracker) sweep(c *kit.Context) {
+	if lt.cluster.image == nil {
 		return
 	}
-	for id := range a.options.Leaders.Each {
-		if a.tracked[id] == nil && id < a.image.NextGroup() {
-			a.guard(func() { a.options.Leaders.Forget(id) })
+	for id := range lt.index.leaders.Each {
+		if lt.index.tracked[id] == nil && id < lt.cluster.image.NextGroup() {
+			c.Guard(func() { lt.index.leaders.Forget(id) })
 		}
 	}
 }
 
-// local returns the replica of a group on this node, nil if there is none.
-func (a *Actor) local(id wal.GroupID) *partition.Replica {
-	if one := a.tracked[id]; one != nil {
-		return a.options.Table.LookupID(one.topic, one.index)
-	}
-	return nil
-}
-
-// onLed handles a change of leader, ISR or membership that a local replica reports. When the leader shrinks
-// or expands the ISR, this is where the new ISR enters the table of leaders and is queued for announcement
-// to the other nodes. The controller takes no part.
-func (a *Actor) onLed(c *kit.Context, m partition.Led) {
-	one := a.hosting(m.Replica)
-	if one == nil || one.state != serving {
-		return
-	}
-	one.leadership, one.members = m.Replica.Leadership(), m.Replica.Members()
-	a.learn(c, m.Replica.Group, one.leadership, a.options.NodeID)
-	if p, current := a.assigned(m.Replica.Group); current == one {
-		a.syncGroup(c, p, one)
-	}
-}
-
-// withdrawLeadership records that this node no longer leads the partition of a replica that is being
+// withdraw records that this node no longer leads the partition of a replica that is being
 // deleted.
-func (a *Actor) withdrawLeadership(c *kit.Context, replica *partition.Replica) {
-	if l := a.options.Leaders.Of(replica.Group); l.Node == a.options.NodeID {
+func (lt *leaderTracker) withdraw(c *kit.Context, replica *partition.Replica) {
+	if l := lt.index.leaders.Of(replica.Group); l.Node == lt.cluster.self {
 		none := &partition.Leadership{Node: partition.NoLeader, Epoch: l.Epoch}
-		a.learn(c, replica.Group, none, a.options.NodeID)
+		lt.learn(c, replica.Group, none, lt.cluster.self)
 	}
 }
 
 // learn stores the leader and ISR that node from reports for a group, unless the table has newer
 // information. A change of this node's own leadership is queued for announcement.
-func (a *Actor) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership, from int32) {
+func (lt *leaderTracker) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership, from int32) {
 	var before *partition.Leadership
 	var changed bool
-	a.guard(func() { before, changed = a.options.Leaders.Learn(id, next, from) })
+	c.Guard(func() { before, changed = lt.index.leaders.Learn(id, next, from) })
 	if !changed {
 		return
 	}
-	if a.recount(c, id, next); a.tracked[id] != nil {
-		a.publishISRChange(a.tracked[id], before, next)
+	lt.recount(c, id, next)
+	if tracked := lt.index.tracked[id]; tracked != nil && next.InSync != nil {
+		for _, event := range lt.cluster.isrEvents(lt.index.followed[tracked.topic], tracked, before, next) {
+			c.Publish(event)
+		}
 	}
 	if next.Node != before.Node || next.Epoch != before.Epoch || next.Ready != before.Ready {
-		a.tellMoved(id, next)
+		lt.tellMoved(c, id, next)
 	}
-	mine := next.Node == a.options.NodeID || next.Node == partition.NoLeader && before.Node == a.options.NodeID
-	if !mine || a.options.Peers == nil {
-		return
+	mine := next.Node == lt.cluster.self || next.Node == partition.NoLeader && before.Node == lt.cluster.self
+	if mine && lt.cluster.peers != nil && lt.announcer.add(id) {
+		lt.timers.After(c, lt.announceDelay(id), announce{})
 	}
-	if len(a.unannounced) == 0 {
-		a.timers.After(c, a.announceDelay(id), announce{})
-	}
-	a.unannounced[id] = struct{}{}
-	a.repeats[id] = announcementRepeats
 }
 
 // announceDelay returns how long a batch that begins with a change of this group stays open.
-func (a *Actor) announceDelay(id wal.GroupID) time.Duration {
-	if one := a.tracked[id]; one != nil && a.leaderWaiters.unready[one.topic] >= manyLeaderless {
+func (lt *leaderTracker) announceDelay(id wal.GroupID) time.Duration {
+	if one := lt.index.tracked[id]; one != nil && lt.waiters.unready[one.topic] >= manyLeaderless {
 		return announceManyAfter
 	}
 	return announceAfter
 }
 
 // tellMoved publishes the current leader of a partition.
-func (a *Actor) tellMoved(id wal.GroupID, l *partition.Leadership) {
-	one := a.tracked[id]
-	if one == nil || a.options.Moved.IsZero() {
+func (lt *leaderTracker) tellMoved(c *kit.Context, id wal.GroupID, l *partition.Leadership) {
+	one := lt.index.tracked[id]
+	if one == nil || lt.moved.IsZero() {
 		return
 	}
 	changed := l.Ready && one.leader != partition.NoLeader && one.leader != l.Node
@@ -189,161 +181,117 @@ func (a *Actor) tellMoved(id wal.GroupID, l *partition.Leadership) {
 	if l.Ready {
 		one.leader = l.Node
 	}
-	if topic := a.followed[one.topic]; topic != nil {
-		if changed {
-			a.publishLeaderChange(topic, one.index, from, l.Node)
-		}
-		a.options.Moved.Tell(Moved{Topic: topic.Name, Partition: one.index, Leadership: l, Changed: changed})
+	topic := lt.index.followed[one.topic]
+	if changed && from != lt.cluster.self && c.Now().Sub(lt.cluster.linked[l.Node]).Abs() >= catchUpTime {
+		c.Publish(lt.cluster.leaderChangeEvent(topic, one.index, from, l.Node))
 	}
+	lt.moved.Tell(Moved{Topic: topic.Name, Partition: one.index, Leadership: l, Changed: changed})
 }
 
 // recount updates the waiting requests when a partition gets or loses its leader.
-func (a *Actor) recount(c *kit.Context, id wal.GroupID, l *partition.Leadership) {
-	one := a.tracked[id]
+func (lt *leaderTracker) recount(c *kit.Context, id wal.GroupID, l *partition.Leadership) {
+	one := lt.index.tracked[id]
 	if one == nil {
 		return
 	}
 	was := one.ready
-	one.ready = a.served(l)
-	a.leaderWaiters.led(one.topic, was, one.ready)
+	one.ready = lt.cluster.served(l)
+	lt.waiters.led(one.topic, was, one.ready)
 	if !one.ready {
-		a.scheduleRefresh(c)
-	}
-}
-
-// served reports whether a partition has a leader that accepts appends, on a node that serves clients.
-func (a *Actor) served(l *partition.Leadership) bool { return l.Ready && a.routes().Serves(l.Node) }
-
-func (a *Actor) alive(node int32) bool {
-	return node == a.options.NodeID || a.options.Peers != nil && a.options.Peers.Alive(node)
-}
-
-// canLead reports whether another node is linked, serves clients and is not shutting down. Preferred leader
-// election must not move leadership back to a node that is transferring its leaderships away.
-func (a *Actor) canLead(node int32) bool {
-	return a.alive(node) && a.routes().Serves(node) && !a.options.Peers.Leaving(node)
-}
-
-// onAnnounce sends the batched changes to all nodes. A node that is down gets a full sync when it is back.
-func (a *Actor) onAnnounce() {
-	changes := make([]leadershipChange, 0, len(a.unannounced))
-	for id := range kit.InOrder(a.unannounced) {
-		if change, tell := changeOf(id, a.options.Leaders.Of(id), a.options.NodeID); tell {
-			changes = append(changes, change)
-		}
-	}
-	clear(a.unannounced)
-	for _, body := range encodeAll(changes, false) {
-		for _, node := range a.options.Peers.Nodes() {
-			a.sendAnnouncement(node, body)
-		}
+		lt.scheduleRefresh(c)
 	}
 }
 
 // onUp sends a node the full list of partitions that are led here, since earlier announcements may not have
 // arrived, and asks for its list, since the node may have sent that before this manager existed.
-func (a *Actor) onUp(c *kit.Context, m link.Up) {
-	a.links.Note(m.Node, true)
-	a.noteLink(c, m.Node, true)
-	if a.linked == nil {
-		a.linked = map[int32]time.Time{}
-	}
-	a.linked[m.Node] = c.Now()
-	a.exchangeFullSyncs(m.Node)
-	a.syncIndirect()
-	a.recountLed(c, m.Node)
+func (lt *leaderTracker) onUp(c *kit.Context, m link.Up) {
+	lt.links.Note(m.Node, true)
+	lt.cluster.noteLink(c.Now(), m.Node, true)
+	lt.cluster.linked[m.Node] = c.Now()
+	lt.announcer.exchangeFullSyncs(m.Node)
+	lt.announcer.syncIndirect()
+	lt.recountLed(c, m.Node)
 }
 
-func (a *Actor) onDown(c *kit.Context, m link.Down) {
-	a.links.Note(m.Node, false)
-	a.noteLink(c, m.Node, false)
-	a.syncIndirect()
-	a.recountLed(c, m.Node)
+func (lt *leaderTracker) onDown(c *kit.Context, m link.Down) {
+	lt.links.Note(m.Node, false)
+	lt.cluster.noteLink(c.Now(), m.Node, false)
+	lt.announcer.syncIndirect()
+	lt.recountLed(c, m.Node)
 }
 
-// sendFullSync sends a node the list of all partitions that this node leads.
-func (a *Actor) sendFullSync(node int32) {
-	var changes []leadershipChange
-	for _, id := range a.ledBy(a.options.NodeID) {
-		if change, tell := changeOf(id, a.options.Leaders.Of(id), a.options.NodeID); tell && change.leads {
-			changes = append(changes, change)
+// route is the part of a node's health that decides how announcements reach it, and whether its leaders
+// count. The zero value is that of a node for which the link alone decides.
+type route struct {
+	indirect, stalled, cannotDial bool
+	via                           int32
+}
+
+// followRoutes treats a new route to a node like a link that has come up or gone down.
+func (lt *leaderTracker) followRoutes(c *kit.Context, view *health.View) {
+	for _, node := range view.Nodes {
+		next := route{node.Reach == health.Indirect, node.Grade == health.Stalled, node.CannotDial, node.Via}
+		if next == lt.knownRoutes[node.ID] {
+			continue
 		}
+		lt.knownRoutes[node.ID] = next
+		if node.ID != lt.cluster.self {
+			lt.cluster.noteLink(c.Now(), node.ID, lt.cluster.routes.Runs(node.ID))
+			lt.announcer.exchangeFullSyncs(node.ID)
+		}
+		lt.recountLed(c, node.ID)
 	}
-	for _, body := range encodeAll(changes, true) {
-		a.sendAnnouncement(node, body)
-	}
-}
-
-// requestFullSync asks a node for the list of all partitions that it leads.
-func (a *Actor) requestFullSync(node int32) {
-	request := announcement{ask: true}
-	a.sendAnnouncement(node, request.encode())
 }
 
 // scheduleRefresh arranges for a full sync from all nodes if a partition is still leaderless after a
 // backoff. Announcements are not acknowledged, so a lost one would otherwise go unnoticed until the
 // leadership changes again.
-func (a *Actor) scheduleRefresh(c *kit.Context) {
-	if a.options.Peers != nil && !a.timers.Runs(refreshLeaders{}) {
-		a.refreshAfter = refreshBackoff.Next(a.refreshAfter)
-		a.timers.After(c, a.refreshAfter, refreshLeaders{})
+func (lt *leaderTracker) scheduleRefresh(c *kit.Context) {
+	if lt.cluster.peers != nil && !lt.timers.Runs(refreshLeaders{}) {
+		lt.refreshAfter = refreshBackoff.Next(lt.refreshAfter)
+		lt.timers.After(c, lt.refreshAfter, refreshLeaders{})
 	}
 }
 
-func (a *Actor) onRefreshLeaders(c *kit.Context) {
-	if !a.leaderWaiters.any() {
-		a.refreshAfter = 0
-		return
+// refresh asks all nodes for a full sync if a partition has no leader, and reports whether that is so.
+func (lt *leaderTracker) refresh() bool {
+	if !lt.waiters.any() {
+		lt.refreshAfter = 0
+		return false
 	}
-	for _, node := range a.options.Peers.Nodes() {
-		a.requestFullSync(node)
+	for _, node := range lt.cluster.peers.Nodes() {
+		lt.announcer.requestFullSync(node)
 	}
-	a.scheduleQuorumCheck(c)
-	a.scheduleRefresh(c)
+	return true
 }
 
 // recountLed updates the readiness of the partitions that a node leads, after its link went down or came
 // up.
-func (a *Actor) recountLed(c *kit.Context, node int32) {
-	for _, id := range a.ledBy(node) {
-		a.recount(c, id, a.options.Leaders.Of(id))
+func (lt *leaderTracker) recountLed(c *kit.Context, node int32) {
+	for _, id := range lt.index.ledBy(node) {
+		lt.recount(c, id, lt.index.leaders.Of(id))
 	}
 }
 
 // onNoticed applies an announcement from another node. At the end of a full sync, the sender no longer
 // leads any partition that it did not list: it lost those while it was disconnected or stopped.
-func (a *Actor) onNoticed(c *kit.Context, m link.Noticed, neighbour int32) {
+func (lt *leaderTracker) onNoticed(c *kit.Context, m link.Noticed, neighbour int32) {
 	received, err := decodeAnnouncement(m.Body)
 	if err != nil {
 		c.Log().Warn().Err(err).Int32("peer", m.From).Msg("cannot decode an announcement from another node")
 		return
 	}
-	a.notePath(m.From, neighbour)
-	if received.ask {
-		a.sendFullSync(m.From)
-	}
-	if received.first {
-		a.fullSyncs[m.From] = make(map[wal.GroupID]struct{}, len(received.changes))
-	}
-	fullSync := a.fullSyncs[m.From]
+	listed := lt.announcer.receive(m.From, neighbour, received)
 	for i := range received.changes {
-		change := &received.changes[i]
-		if fullSync != nil {
-			fullSync[change.group] = struct{}{}
-		}
-		a.learn(c, change.group, change.leadership(m.From), m.From)
+		lt.learn(c, received.changes[i].group, received.changes[i].leadership(m.From), m.From)
 	}
-	if received.last && fullSync != nil {
-		delete(a.fullSyncs, m.From)
-		a.dropUnmentioned(c, m.From, fullSync)
+	if listed == nil {
+		return
 	}
-}
-
-func (a *Actor) dropUnmentioned(c *kit.Context, node int32, mentioned map[wal.GroupID]struct{}) {
-	for _, id := range a.ledBy(node) {
-		if _, told := mentioned[id]; !told {
-			epoch := a.options.Leaders.Of(id).Epoch
-			a.learn(c, id, &partition.Leadership{Node: partition.NoLeader, Epoch: epoch}, node)
+	for _, id := range lt.index.ledBy(m.From) {
+		if _, told := listed[id]; !told {
+			epoch := lt.index.leaders.Of(id).Epoch
+			lt.learn(c, id, &partition.Leadership{Node: partition.NoLeader, Epoch: epoch}, m.From)
 		}
 	}
 }

@@ -94,18 +94,19 @@ func (a *Actor) onTransferLeadership(c *kit.Context, m TransferLeadership) {
 	switch leader := a.options.Leaders.Of(m.Group).Node; {
 	case leader == a.options.NodeID:
 		a.transfer(c, pending, m.To)
-	case leader == partition.NoLeader || !a.routes().Serves(leader):
+	case leader == partition.NoLeader || !a.cluster.routes.Serves(leader):
 		pending.answer(fmt.Errorf("leader of group %d is unknown: %w", m.Group, group.ErrNotLeader{}))
 	default:
 		if token, ok := a.transfers.add(pending); ok {
-			transferMethod.Within(m.Timeout).Send(a.routes(), leader, transferRequest{m.Group, m.To}, c.Self(), token)
+			request := transferRequest{m.Group, m.To}
+			transferMethod.Within(m.Timeout).Send(a.cluster.routes, leader, request, c.Self(), token)
 		}
 	}
 }
 
 // transfer asks the local Raft group to transfer its leadership to replica to (Raft thesis §3.10).
 func (a *Actor) transfer(c *kit.Context, pending pendingTransfer, to uint64) {
-	if replica := a.local(pending.group); replica == nil {
+	if replica := a.index.local(pending.group); replica == nil {
 		pending.answer(group.ErrNotLeader{})
 	} else if token, ok := a.transfers.add(pending); ok {
 		replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self(), Token: token})
@@ -115,29 +116,21 @@ func (a *Actor) transfer(c *kit.Context, pending pendingTransfer, to uint64) {
 // onIncoming handles a call from another node: a leadership transfer or a request for replica states.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	if isStateRequest(m.Body) {
-		a.onStateRequest(c, m)
+		a.recovery.onStateRequest(c, m)
 	} else if r, ok := transferMethod.Accept(m); ok {
 		a.transfer(c, pendingTransfer{group: r.group, replyTo: m.ReplyTo, token: m.Token, peer: true}, r.to)
 	}
 }
 
-// onStopping answers all requests that wait for this manager. Otherwise they would wait for their deadlines,
-// and a stopping node would wait for them.
-func (a *Actor) onStopping(c *kit.Context) {
-	a.leaderWaiters.stop(c.Failed())
-	a.transfers.stop(c.Failed())
-	a.stopRecovery(c.Failed())
-}
-
 func (a *Actor) onTransferred(c *kit.Context, m group.Transferred) {
 	a.transfers.answer(m.Token, m.Err)
 	if m.Err != nil {
-		a.onTransferFailed(c, m.Group)
+		a.balancer.onTransferFailed(c, m.Group)
 	}
 }
 
 func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
-	if !a.onStateResponse(c, m) {
+	if !a.recovery.onStateResponse(c, m) {
 		a.transfers.answer(m.Token, m.Err)
 	}
 }

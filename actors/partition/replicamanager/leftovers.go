@@ -9,11 +9,9 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/raftactor/resync"
-	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
-	"github.com/chronik-go/chronik/storage/walactor"
 )
 
 // A leftover is a Raft group or a directory on another shard than the one that the list names. It is the
@@ -32,6 +30,30 @@ import (
 // maxRemovals is how many leftovers are removed at once.
 const maxRemovals = 2
 
+// leftovers has the leftovers, and the movers that write or remove them. A name has at most one mover.
+type leftovers struct {
+	context *kit.Context // only for Guard
+	cluster *clusterView
+	index   *groupIndex
+	places  *shardPlaces
+	planner *shardPlanner
+	actors  *replicaActors
+	unknown *unknownGroups
+	ticks   *int // the manager's clock
+
+	workers    map[string]*worker      // by the name of a replica
+	removalDue map[*mover.Leftover]int // the tick of the next attempt, after a failure
+}
+
+// worker is a running mover.
+type worker struct {
+	child    kit.Address
+	progress *mover.Progress
+	leftover *mover.Leftover    // what it writes or removes
+	replica  *partition.Replica // that it copies; nil if it removes
+	move     *move              // nil if it removes, or if its move is aborted
+}
+
 func leftoverOf(replica *partition.Replica, s *shard.Shard) mover.Leftover {
 	return mover.Leftover{
 		Shard: s, Name: replica.Name(), TopicID: replica.TopicID, Partition: replica.Partition,
@@ -39,14 +61,14 @@ func leftoverOf(replica *partition.Replica, s *shard.Shard) mover.Leftover {
 	}
 }
 
-func (a *Actor) leftovers() (all []*mover.Leftover) {
-	a.guard(func() { all = a.options.Moves.Leftovers })
+func (lo *leftovers) all() (all []*mover.Leftover) {
+	lo.context.Guard(func() { all = lo.planner.table.Leftovers })
 	return all
 }
 
-// leftoverOn returns a leftover that uses a directory of a shard, or nil.
-func (a *Actor) leftoverOn(s *shard.Shard, name string) *mover.Leftover {
-	for _, l := range a.leftovers() {
+// on returns a leftover that uses a directory of a shard, or nil.
+func (lo *leftovers) on(s *shard.Shard, name string) *mover.Leftover {
+	for _, l := range lo.all() {
 		if l.Shard == s && l.Name == name {
 			return l
 		}
@@ -54,10 +76,10 @@ func (a *Actor) leftoverOn(s *shard.Shard, name string) *mover.Leftover {
 	return nil
 }
 
-// addLeftover records a leftover, or adds to the record that its partition has on that shard.
-func (a *Actor) addLeftover(found mover.Leftover) (record *mover.Leftover) {
-	a.guard(func() {
-		table := a.options.Moves
+// add records a leftover, or adds to the record that its partition has on that shard.
+func (lo *leftovers) add(found mover.Leftover) (record *mover.Leftover) {
+	lo.context.Guard(func() {
+		table := lo.planner.table
 		i := slices.IndexFunc(table.Leftovers, func(l *mover.Leftover) bool {
 			return l.Shard == found.Shard && l.Name == found.Name && l.TopicID == found.TopicID
 		})
@@ -72,50 +94,39 @@ func (a *Actor) addLeftover(found mover.Leftover) (record *mover.Leftover) {
 	return record
 }
 
-func (a *Actor) dropLeftovers(drop func(*mover.Leftover) bool) {
-	if slices.ContainsFunc(a.leftovers(), drop) {
-		rest := slices.DeleteFunc(slices.Clone(a.leftovers()), drop)
-		a.guard(func() { a.options.Moves.Leftovers = rest })
+func (lo *leftovers) drop(drop func(*mover.Leftover) bool) {
+	if slices.ContainsFunc(lo.all(), drop) {
+		rest := slices.DeleteFunc(slices.Clone(lo.all()), drop)
+		lo.context.Guard(func() { lo.planner.table.Leftovers = rest })
 	}
 }
 
-// takeOverLeftover hands what a shard has of a partition to the replica that starts there.
-func (a *Actor) takeOverLeftover(replica *partition.Replica) {
-	a.dropLeftovers(func(l *mover.Leftover) bool {
+// handOver hands what a shard has of a partition to the replica that starts there.
+func (lo *leftovers) handOver(replica *partition.Replica) {
+	lo.drop(func(l *mover.Leftover) bool {
 		return l.Shard == partition.ShardOf(replica) && l.TopicID == replica.TopicID &&
 			l.Partition == replica.Partition
 	})
 }
 
-// placeOf returns the shard that the list has for a partition, or nil.
-func (a *Actor) placeOf(p image.Partition) (s *shard.Shard) {
-	groups := append([]wal.GroupID{p.Group}, p.Former...)
-	a.guard(func() {
-		for i := 0; s == nil && i < len(groups); i++ {
-			s = a.options.Shards.Find(groups[i])
-		}
-	})
-	return s
-}
-
-// findLeftoverGroups records the leftovers among the groups that the WALs had at the start of the node.
-func (a *Actor) findLeftoverGroups() {
-	if !a.hasShards() {
+// findGroups records the leftovers among the groups that the WALs had at the start of the node.
+func (lo *leftovers) findGroups() {
+	if !lo.places.shards.Several() {
 		return
 	}
-	for topic := range a.image.Topics() {
+	for topic := range lo.cluster.image.Topics() {
 		for _, p := range topic.Partitions {
-			place := a.placeOf(p)
-			for _, s := range a.options.Shards.All() {
+			place := lo.places.placeOf(p)
+			for _, s := range lo.places.shards.All() {
 				if place != nil && s != place {
-					a.noteLeftoverGroups(s, topic, p)
+					lo.noteGroups(s, topic, p)
 				}
 			}
 		}
 	}
 }
 
-func (a *Actor) noteLeftoverGroups(s *shard.Shard, topic *image.Topic, p image.Partition) {
+func (lo *leftovers) noteGroups(s *shard.Shard, topic *image.Topic, p image.Partition) {
 	var groups []wal.GroupID
 	for _, group := range append([]wal.GroupID{p.Group}, p.Former...) {
 		if _, has := slices.BinarySearch(s.Groups, group); has {
@@ -124,126 +135,123 @@ func (a *Actor) noteLeftoverGroups(s *shard.Shard, topic *image.Topic, p image.P
 	}
 	if groups != nil {
 		name := directoryName(topic.Name, p.Index)
-		a.addLeftover(mover.Leftover{Shard: s, Name: name, TopicID: topic.ID, Partition: p.Index, Groups: groups})
+		lo.add(mover.Leftover{Shard: s, Name: name, TopicID: topic.ID, Partition: p.Index, Groups: groups})
 	}
 }
 
-// noteLeftoverDirectory records a directory if it is a leftover, and reports whether it is.
-func (a *Actor) noteLeftoverDirectory(found mover.Leftover) bool {
-	if known := a.leftoverOn(found.Shard, found.Name); known != nil && known.TopicID == found.TopicID {
-		a.addLeftover(found)
+// noteDirectory records a directory if it is a leftover, and reports whether it is.
+func (lo *leftovers) noteDirectory(found mover.Leftover) bool {
+	if known := lo.on(found.Shard, found.Name); known != nil && known.TopicID == found.TopicID {
+		lo.add(found)
 		return true
 	}
-	topic := a.image.TopicByID(found.TopicID)
+	topic := lo.cluster.image.TopicByID(found.TopicID)
 	p, exists := topic.Partition(found.Partition)
-	if !exists || found.Name != directoryName(topic.Name, p.Index) || a.placeOf(p) == nil ||
-		a.placeOf(p) == found.Shard {
+	if !exists || found.Name != directoryName(topic.Name, p.Index) || lo.places.placeOf(p) == nil ||
+		lo.places.placeOf(p) == found.Shard {
 		return false
 	}
-	a.addLeftover(found)
+	lo.add(found)
 	return true
 }
 
 // mayRemove implements the table above.
-func (a *Actor) mayRemove(l *mover.Leftover) bool {
-	if m := a.moves.byName[l.Name]; a.moves.workers[l.Name] != nil || m != nil && m.phase != waiting ||
-		l.Shard.Offline() != nil || a.usesDirectory("partition-"+l.Name, l.Shard) {
+func (lo *leftovers) mayRemove(l *mover.Leftover) bool {
+	if m := lo.planner.byName[l.Name]; lo.workers[l.Name] != nil || m != nil && m.phase != waiting ||
+		l.Shard.Offline() != nil || lo.actors.usesDirectory("partition-"+l.Name, l.Shard) {
 		return false
 	}
-	if replica := a.options.Table.LookupID(l.TopicID, l.Partition); replica != nil {
+	if replica := lo.index.table.LookupID(l.TopicID, l.Partition); replica != nil {
 		isOpen := replica.Log() != nil && partition.ShardOf(replica).Offline() == nil
-		return partition.ShardOf(replica) != l.Shard && !a.hasMoved(replica) &&
+		return partition.ShardOf(replica) != l.Shard && !lo.places.hasMoved(replica) &&
 			(partition.IsWhole(replica) || l.Partial && isOpen)
 	}
-	p, exists := a.image.TopicByID(l.TopicID).Partition(l.Partition)
-	_, expected := p.ReplicaOn(a.options.NodeID)
+	p, exists := lo.cluster.image.TopicByID(l.TopicID).Partition(l.Partition)
+	_, expected := p.ReplicaOn(lo.cluster.self)
 	return !exists || !expected
 }
 
-func (a *Actor) removeLeftovers(c *kit.Context) {
+func (lo *leftovers) removeDue(c *kit.Context) {
 	running := 0
-	for _, w := range a.moves.workers {
+	for _, w := range lo.workers {
 		if w.replica == nil {
 			running++
 		}
 	}
-	for _, l := range a.leftovers() {
-		if running >= maxRemovals || a.behind {
+	for _, l := range lo.all() {
+		if running >= maxRemovals || lo.cluster.behind {
 			return
 		}
 		switch {
-		case a.ticks < a.moves.removalDue[l] || !a.mayRemove(l):
-		case !a.mayBeLastCopy(l):
-			a.removeLeftover(c, l)
+		case *lo.ticks < lo.removalDue[l] || !lo.mayRemove(l):
+		case !lo.mayBeLastCopy(l):
+			lo.remove(c, l)
 			running++
 		default:
-			a.saveLeftover(c, l)
+			lo.save(c, l)
 		}
 	}
 }
 
 // mayBeLastCopy reports whether a leftover is from before the only replica of its partition was given up.
-func (a *Actor) mayBeLastCopy(l *mover.Leftover) bool {
-	p, exists := a.image.TopicByID(l.TopicID).Partition(l.Partition)
+func (lo *leftovers) mayBeLastCopy(l *mover.Leftover) bool {
+	p, exists := lo.cluster.image.TopicByID(l.TopicID).Partition(l.Partition)
 	return exists && len(p.Brokers()) == 1 && len(l.Groups) > 0 && !slices.Contains(l.Groups, p.Group)
 }
 
-// saveLeftover makes a stray of a leftover. The list names its shard until the records are saved, so a second
+// save makes a stray of a leftover. The list names its shard until the records are saved, so a second
 // leftover of the same group has to wait.
-func (a *Actor) saveLeftover(c *kit.Context, l *mover.Leftover) {
-	queue := a.unknown.queue
+func (lo *leftovers) save(c *kit.Context, l *mover.Leftover) {
+	queue := lo.unknown.queue
 	if slices.ContainsFunc(l.Groups, func(group wal.GroupID) bool { return slices.Contains(queue, group) }) {
 		return
 	}
 	var err error
-	a.guard(func() { err = a.on(l.Shard).SetAside(filepath.Join(l.Shard.Topics(), l.Name), l.TopicID) })
+	c.Guard(func() { err = lo.places.on(l.Shard).SetAside(filepath.Join(l.Shard.Topics(), l.Name), l.TopicID) })
 	if err != nil && !vfs.IsNotExist(err) {
-		a.onLeftoverRemoved(c, l, err)
+		lo.onRemoved(c, l, err)
 		return
 	}
-	a.onLeftoverRemoved(c, l, nil)
+	lo.onRemoved(c, l, nil)
 	for _, group := range l.Groups {
-		a.guard(func() { a.options.Shards.Assign(group, 0, l.Shard) })
+		lo.places.assign(group, 0, l.Shard)
 	}
-	if a.unknown.queue = slices.Concat(queue, l.Groups); len(queue) == 0 {
-		a.loadUnknownGroup(c, a.unknown.queue)
+	if lo.unknown.queue = slices.Concat(queue, l.Groups); len(queue) == 0 {
+		lo.unknown.load(c, lo.unknown.queue)
 	}
 }
 
-func (a *Actor) removeLeftover(c *kit.Context, l *mover.Leftover) {
+func (lo *leftovers) remove(c *kit.Context, l *mover.Leftover) {
 	w, job := &worker{progress: new(mover.Progress), leftover: l}, *l
 	job.Groups = slices.DeleteFunc(slices.Clone(l.Groups), func(group wal.GroupID) bool {
-		_, witness := a.witnessOf(group)
-		return witness != nil && a.shardOf(group) == l.Shard
+		_, witness := lo.index.witnessOf(group)
+		return witness != nil && lo.places.shardOf(group) == l.Shard
 	})
-	w.child = c.Spawn(moverPrefix+l.Name, mover.RemovalSpec(job, a.on(l.Shard), w.progress))
-	a.moves.workers[l.Name] = w
+	lo.spawn(c, w, mover.RemovalSpec(job, lo.places.on(l.Shard), w.progress))
 	for _, group := range job.Groups {
 		writeTombstone(l.Shard, group, w.child)
 	}
 }
 
-// writeTombstone has the WAL of a shard forget a group that does not run there.
-func writeTombstone(s *shard.Shard, group wal.GroupID, replyTo kit.Address) {
-	s.Janitor.Tell(janitor.Unregister{Group: group})
-	s.WAL.Tell(walactor.Append{Update: wal.Update{Group: group, Remove: true}, ReplyTo: replyTo})
+func (lo *leftovers) spawn(c *kit.Context, w *worker, spec kit.Spec) {
+	w.child, lo.workers[w.leftover.Name] = c.Spawn(moverPrefix+w.leftover.Name, spec), w
 }
 
-func (a *Actor) onLeftoverRemoved(c *kit.Context, l *mover.Leftover, err error) {
-	delete(a.moves.removalDue, l)
+func (lo *leftovers) onRemoved(c *kit.Context, l *mover.Leftover, err error) {
+	delete(lo.removalDue, l)
 	if err != nil {
-		a.guard(func() { l.Failures++ })
-		a.moves.removalDue[l] = a.ticks + min(l.Failures, maxMovePause)
+		c.Guard(func() { l.Failures++ })
+		lo.removalDue[l] = *lo.ticks + min(l.Failures, maxMovePause)
 		if l.Failures == 1 || resync.IsDue(l.Failures) {
 			c.Log().Warn().Err(err).Str("shard", l.Shard.Path()).Str("directory", l.Name).
 				Msg("cannot remove an old copy of a replica; trying again later")
 		}
 		return
 	}
-	a.dropLeftovers(func(other *mover.Leftover) bool { return other == l })
+	lo.drop(func(other *mover.Leftover) bool { return other == l })
 	for _, group := range l.Groups {
-		if a.shardOf(group) == l.Shard {
-			a.release(group)
+		if lo.places.shardOf(group) == l.Shard {
+			lo.places.release(group)
 		}
 	}
 }

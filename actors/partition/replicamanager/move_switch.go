@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/events"
@@ -53,58 +54,137 @@ var (
 	errOvertaken     = errors.New("the replica has installed a snapshot since it was copied")
 )
 
-// worker is a running mover.
-type worker struct {
-	child    kit.Address
-	progress *mover.Progress
-	leftover *mover.Leftover    // what it writes or removes
-	replica  *partition.Replica // that it copies; nil if it removes
-	move     *move              // nil if it removes, or if its move is aborted
-}
-
 func (m *move) switches() bool { return m.phase >= stopping && m.phase < recording }
 
 func (m *move) become(phase movePhase) { m.phase, m.ticks = phase, 0 }
+
+// tickMoves runs every second.
+func (a *Actor) tickMoves(c *kit.Context) {
+	if !a.places.shards.Several() {
+		return
+	}
+	for _, m := range a.planner.planned {
+		m.ticks, m.pause = m.ticks+1, max(m.pause-1, 0)
+		if m.switches() && m.ticks > switchTicks {
+			a.failMove(c, m, errSwitchOverdue)
+		}
+	}
+	a.reviewMoves(c)
+	a.requests.savePins(c)
+	a.requests.save(c)
+	if a.strays.cleared {
+		a.places.retireShards(c, a.leftovers.all())
+	}
+}
+
+// reviewMoves brings the plan up to date, and advances it.
+func (a *Actor) reviewMoves(c *kit.Context) {
+	if !a.places.shards.Several() || !a.strays.cleared || !a.cluster.registered() {
+		return
+	}
+	a.planner.settings = a.options.Moves.Settings()
+	c.Guard(func() { a.options.Moves.UpdateRates(c.Now(), a.planner.settings.Rate) })
+	for _, m := range a.planner.planMoves(c.Now()) {
+		a.abortMove(c, m)
+	}
+	for _, m := range a.planner.planned {
+		if m.phase == waiting {
+			if m.obstacle = a.obstacleOf(m); m.obstacle == nil {
+				m.ticks = 0
+			}
+		}
+	}
+	a.advanceMoves(c)
+}
+
+// advanceMoves starts what can start, and publishes the moves.
+func (a *Actor) advanceMoves(c *kit.Context) {
+	a.leftovers.removeDue(c)
+	running := 0
+	for _, m := range a.planner.planned {
+		if m.phase != waiting {
+			running++
+		}
+	}
+	var published []mover.Move
+	for _, m := range a.planner.planned {
+		if a.planner.byName[m.name] != m {
+			continue
+		}
+		isDue := running < maxCopies && m.phase == waiting && m.pause == 0
+		if isDue && a.leftovers.workers[m.name] == nil && a.obstacleOf(m) == nil {
+			a.beginCopy(c, m)
+			running++
+		}
+		published = append(published, mover.Move{
+			Replica: m.replica, To: m.to, Reason: m.reason, Running: m.phase != waiting, Progress: m.progress,
+			Err: m.problem(),
+		})
+	}
+	last := &a.planner.improvement
+	c.Guard(func() {
+		a.options.Moves.Publish(mover.Plan{
+			Moves: published, Held: last.held, Version: last.version, Pinned: a.requests.pins.Partitions,
+			Immobile: last.immobile, Departures: slices.Clip(a.planner.departures),
+		})
+	})
+}
+
+// obstacleOf returns why a move cannot begin, or nil.
+func (a *Actor) obstacleOf(m *move) error {
+	switch local := a.actors.names[childName(m.replica.Topic, m.replica.Partition)]; {
+	case local == nil || local.replica != m.replica || local.state != serving || m.replica.Log() == nil,
+		m.replica.Offline() || partition.ShardOf(m.replica).Offline() != nil:
+		return errNotRunning
+	case m.to == nil && m.disk != "":
+		return fmt.Errorf("%s is offline", m.disk)
+	case m.to == nil:
+		return errNoShard
+	case m.replica.IsDamaged():
+		return errDamaged
+	case a.leftovers.on(m.to, m.name) != nil:
+		return errOlderCopy
+	}
+	return nil
+}
 
 func (a *Actor) beginCopy(c *kit.Context, m *move) {
 	replica := m.replica
 	m.become(copying)
 	m.progress = new(mover.Progress)
 	w := &worker{progress: m.progress, replica: replica, move: m}
-	w.leftover = a.addLeftover(mover.Leftover{
+	w.leftover = a.leftovers.add(mover.Leftover{
 		Shard: m.to, Name: replica.Name(), TopicID: replica.TopicID, Partition: replica.Partition, Partial: true,
 	})
 	m.to.WAL.Tell(walactor.Load{Group: replica.Group}) // It may still refuse the group because of a failure.
-	w.child = c.Spawn(moverPrefix+m.name, mover.CopySpec(replica, a.on(m.to), a.options.Moves, w.progress))
-	a.moves.workers[m.name] = w
+	a.leftovers.spawn(c, w, mover.CopySpec(replica, a.places.on(m.to), a.options.Moves, w.progress))
 }
 
 // onMoverFailed gives up the move of a mover that may hang, and so not terminate.
 func (a *Actor) onMoverFailed(c *kit.Context, child string) {
-	if name, is := strings.CutPrefix(child, moverPrefix); is && a.moves.workers[name] != nil {
-		if m := a.moves.workers[name].move; m != nil {
+	if name, is := strings.CutPrefix(child, moverPrefix); is && a.leftovers.workers[name] != nil {
+		if m := a.leftovers.workers[name].move; m != nil {
 			a.failMove(c, m, errMoverFailed)
 		}
 	}
 }
 
-// onMoverTerminated reports whether the child was a mover.
-func (a *Actor) onMoverTerminated(c *kit.Context, child string) bool {
-	name, is := strings.CutPrefix(child, moverPrefix)
-	w := a.moves.workers[name]
-	if !is || w == nil {
-		return is
+// onMoverTerminated follows the end of the mover of the replica with a name.
+func (a *Actor) onMoverTerminated(c *kit.Context, name string) {
+	w := a.leftovers.workers[name]
+	if w == nil {
+		return
 	}
-	delete(a.moves.workers, name)
+	delete(a.leftovers.workers, name)
 	outcome := w.progress.Outcome()
 	if outcome == nil {
 		outcome = &mover.Outcome{Err: errMoverFailed}
 	}
 	switch m := w.move; {
 	case w.replica == nil:
-		a.onLeftoverRemoved(c, w.leftover, outcome.Err)
+		a.leftovers.onRemoved(c, w.leftover, outcome.Err)
 	case m == nil:
-		a.guard(func() { partition.HoldCheckpoints(w.replica, false) })
+		c.Guard(func() { partition.HoldCheckpoints(w.replica, false) })
 	case outcome.Err != nil:
 		a.failMove(c, m, outcome.Err)
 	default:
@@ -112,11 +192,10 @@ func (a *Actor) onMoverTerminated(c *kit.Context, child string) bool {
 	}
 	a.resume(c, name)
 	a.advanceMoves(c)
-	return true
 }
 
 func (a *Actor) stopSource(c *kit.Context, m *move, copied wal.Checkpoint) {
-	local := a.hosting(m.replica)
+	local := a.actors.hosting(m.replica)
 	if local == nil || local.state != serving {
 		a.failMove(c, m, errNotRunning)
 		return
@@ -124,20 +203,20 @@ func (a *Actor) stopSource(c *kit.Context, m *move, copied wal.Checkpoint) {
 	m.become(stopping)
 	m.copied = copied
 	local.stop(pausing)
-	a.withdrawLeadership(c, m.replica)
+	a.tracker.withdraw(c, m.replica)
 }
 
 // onSourceStopped loads the Raft state. The Load comes after all appends of the stopped group.
 func (a *Actor) onSourceStopped(c *kit.Context, local *hosted) {
-	switch m := a.moves.byName[local.replica.Name()]; {
+	switch m := a.planner.byName[local.replica.Name()]; {
 	case m == nil || m.replica != local.replica || m.phase != stopping:
 		a.resume(c, local.replica.Name())
 	case !partition.HasStopped(m.replica):
 		a.failMove(c, m, errNotRunning)
 	default:
 		m.become(loading)
-		a.moves.tokens++
-		m.token = moveToken | a.moves.tokens
+		a.moveTokens++
+		m.token = moveToken | a.moveTokens
 		partition.ShardOf(m.replica).WAL.Tell(walactor.Load{
 			Group: m.replica.Group, ReplyTo: c.Self(), Token: m.token,
 		})
@@ -146,8 +225,8 @@ func (a *Actor) onSourceStopped(c *kit.Context, local *hosted) {
 
 // awaiting returns the move that waits for a reply in a phase, or nil.
 func (a *Actor) awaiting(group wal.GroupID, token uint64, phase movePhase) *move {
-	if replica := a.local(group); replica != nil {
-		if m := a.moves.byName[replica.Name()]; m != nil && m.token == token && m.phase == phase {
+	if replica := a.index.local(group); replica != nil {
+		if m := a.planner.byName[replica.Name()]; m != nil && m.token == token && m.phase == phase {
 			return m
 		}
 	}
@@ -165,7 +244,7 @@ func (a *Actor) onSourceLoaded(c *kit.Context, loaded walactor.Loaded) {
 		return
 	}
 	m.become(writing)
-	a.addLeftover(leftoverOf(m.replica, m.to))
+	a.leftovers.add(leftoverOf(m.replica, m.to))
 	m.to.WAL.Tell(walactor.Append{Update: update, ReplyTo: c.Self(), Token: m.token})
 }
 
@@ -205,15 +284,15 @@ func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) 
 	replica, from := m.replica, partition.ShardOf(m.replica)
 	source := leftoverOf(replica, from)
 	source.Log = replica.Log()
-	a.addLeftover(source)
-	a.guard(func() { a.options.Shards.Assign(replica.Group, replica.ID, m.to) })
+	a.leftovers.add(source)
+	a.places.assign(replica.Group, replica.ID, m.to)
 	m.become(recording)
 	if m.disk == "" { // A drain has moved it, or the planner.
-		a.moves.pins.set(false, m.name)
+		a.requests.pins.set(false, m.name)
 	}
 	bytes, _ := mover.SizeOf(replica)
-	a.moves.departures = append(a.moves.departures, mover.Departure{
-		Disk: from.Disk, Bytes: bytes, At: c.Now(), Overhead: a.moves.overheads[from.Disk],
+	a.planner.departures = append(a.planner.departures, mover.Departure{
+		Disk: from.Disk, Bytes: bytes, At: c.Now(), Overhead: a.planner.overheads[from.Disk],
 	})
 	c.Log().Info().Str("topic", replica.Topic).Int32("partition", replica.Partition).Str("from", from.Path()).
 		Str("to", m.to.Path()).Stringer("reason", m.reason).Msg("replica has moved to another shard")
@@ -225,24 +304,14 @@ func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) 
 	a.advanceMoves(c)
 }
 
-// hasMoved reports whether the list has another shard for a replica than its handle. The replica is stopped
-// then.
-func (a *Actor) hasMoved(replica *partition.Replica) (moved bool) {
-	a.guard(func() {
-		listed := a.options.Shards.Find(replica.Group)
-		moved = listed != nil && listed != partition.ShardOf(replica)
-	})
-	return moved
-}
-
 // holdsBack reports whether the actor of a replica may not start yet: the replica is being switched, or its
 // directory is in use or has yet to be cleared of a deleted topic.
 func (a *Actor) holdsBack(replica *partition.Replica) bool {
-	if !a.hasShards() {
+	if !a.places.shards.Several() {
 		return false
 	}
 	name, s := replica.Name(), partition.ShardOf(replica)
-	m, w, leftover := a.moves.byName[name], a.moves.workers[name], a.leftoverOn(s, name)
+	m, w, leftover := a.planner.byName[name], a.leftovers.workers[name], a.leftovers.on(s, name)
 	return m != nil && m.replica == replica && m.switches() || w != nil && w.leftover.Shard == s ||
 		leftover != nil && leftover.TopicID != replica.TopicID && leftover.Failures == 0
 }
@@ -251,7 +320,7 @@ func (a *Actor) holdsBack(replica *partition.Replica) bool {
 func (a *Actor) resume(c *kit.Context, name string) {
 	if index, is := partitionIndex(name); is {
 		replica := a.options.Table.Lookup(name[:strings.LastIndexByte(name, '-')], index)
-		if replica != nil && a.hosting(replica) == nil {
+		if replica != nil && a.actors.hosting(replica) == nil {
 			a.followPartitions(c, replica.TopicID, index)
 		}
 	}
@@ -278,17 +347,17 @@ func (a *Actor) abortMove(c *kit.Context, m *move) {
 func (a *Actor) endAttempt(c *kit.Context, m *move) {
 	m.become(waiting)
 	m.progress = new(mover.Progress)
-	if w := a.moves.workers[m.name]; w != nil && w.move == m {
+	if w := a.leftovers.workers[m.name]; w != nil && w.move == m {
 		w.move = nil
 		c.Stop(w.child)
 	}
-	a.guard(func() { partition.HoldCheckpoints(m.replica, false) })
+	c.Guard(func() { partition.HoldCheckpoints(m.replica, false) })
 }
 
 // forgetMove ends the move of a replica whose handle has left the table.
 func (a *Actor) forgetMove(c *kit.Context, replica *partition.Replica) {
-	if m := a.moves.byName[replica.Name()]; m != nil && m.replica == replica {
-		delete(a.moves.byName, m.name)
+	if m := a.planner.byName[replica.Name()]; m != nil && m.replica == replica {
+		delete(a.planner.byName, m.name)
 		a.endAttempt(c, m)
 	}
 }

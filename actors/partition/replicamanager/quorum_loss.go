@@ -153,3 +153,23 @@ func (i *quorumCheck) diskCheckResult(
 	answer.Waits = slices.Compact(answer.Waits)
 	return answer
 }
+
+// heldBy returns the partitions that a broker has a replica of, and those of which it has only the witness.
+func heldBy(current *image.Image, broker int32) (held, witnessed []checkedPartition) {
+	for topic := range current.Topics() {
+		for _, p := range topic.Partitions {
+			if _, is := p.ReplicaOn(broker); is {
+				held = append(held, checkedPartition{topic: topic.ID, partition: p})
+			} else if _, is := p.WitnessOn(broker); is {
+				witnessed = append(witnessed, checkedPartition{topic: topic.ID, partition: p})
+			}
+		}
+	}
+	return held, witnessed
+}
+
+// hasInitialVoters reports whether a partition has the replicas that it was created with, and never had
+// others.
+func hasInitialVoters(p image.Partition) bool {
+	return p.NextAddition <= 1 && slices.Equal(p.Founders, p.Voters())
+}

@@ -1,6 +1,7 @@
 package replicamanager
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -18,6 +20,27 @@ const completeAfter = time.Second
 
 // confirmToken is the token bit that marks the reply to a group.Confirm. The other bits are the group id.
 const confirmToken = 1 << 63
+
+// replyTimeout is well beyond the deadline of any request of the manager.
+const replyTimeout = 2 * time.Minute
+
+// replyOverdue is the timer message that fails the manager because a reply about a reassignment is lost.
+// Asking again would not be safe, since a late reply would count for the new request.
+type replyOverdue struct{ token uint64 }
+
+var errReplyLost = errors.New("a reply about a reassignment was lost")
+
+// reassignments passes the target members to the local replicas, and reports to the controller when a group
+// that this node leads has them. A group has at most one report under way.
+type reassignments struct {
+	cluster    *clusterView
+	actors     *replicaActors
+	balancer   *leaderBalancer
+	witnesses  *witnesses
+	timers     *resync.Timers
+	barrier    readBarrier
+	completing map[wal.GroupID]removalReport
+}
 
 // raftIDs converts replica ids to Raft node ids.
 func raftIDs(replicas []image.ReplicaID) []uint64 {
@@ -85,8 +108,8 @@ func removalsOf(
 // deposed leader that has not noticed still sees the membership from before a reassignment. If that
 // reassignment is cancelled, the stale membership equals the target, although the group may consist only of
 // the other replicas by now.
-func (a *Actor) maybeComplete(c *kit.Context, p image.Partition, one *hosted) {
-	if _, told := a.completing[p.Group]; told {
+func (rs *reassignments) maybeComplete(c *kit.Context, p image.Partition, one *hosted) {
+	if _, told := rs.completing[p.Group]; told {
 		return
 	}
 	l := one.replica.Leadership()
@@ -94,8 +117,8 @@ func (a *Actor) maybeComplete(c *kit.Context, p image.Partition, one *hosted) {
 	if report.completion == nil && (report.witnesses == nil || slices.Equal(report.witnesses, one.released)) {
 		return
 	}
-	a.completing[p.Group] = report
-	a.awaitReply(c, confirmToken|uint64(p.Group))
+	rs.completing[p.Group] = report
+	rs.awaitReply(c, confirmToken|uint64(p.Group))
 	one.replica.Core.Tell(group.Propose{
 		Request: group.Confirm{Term: uint64(l.Epoch)}, Group: p.Group,
 		ReplyTo: c.Self(), Token: confirmToken | uint64(p.Group),
@@ -104,64 +127,57 @@ func (a *Actor) maybeComplete(c *kit.Context, p image.Partition, one *hosted) {
 
 // onConfirmed tells the controller, unless the leadership or the members have changed meanwhile. The next
 // witness check reports the witnesses, in one request for each topic.
-func (a *Actor) onConfirmed(c *kit.Context, m group.Proposed) {
-	a.timers.Cancel(replyOverdue{m.Token})
+func (rs *reassignments) onConfirmed(c *kit.Context, m group.Proposed) {
+	rs.timers.Cancel(replyOverdue{m.Token})
 	id := wal.GroupID(m.Token &^ confirmToken)
-	report := a.completing[id]
-	_, one := a.assigned(id)
+	report := rs.completing[id]
+	_, one := rs.actors.assigned(id)
 	if m.Err != nil || one == nil {
-		a.timers.After(c, completeAfter, complete{group: id})
+		rs.timers.After(c, completeAfter, complete{group: id})
 		return
 	}
 	if len(report.witnesses) > 0 {
 		one.released = report.witnesses
-		a.scheduleWitnessCheck(c)
+		rs.witnesses.scheduleCheck(c)
 	}
-	if report.completion == nil || !a.ended(id) {
-		a.onComplete(c, complete{group: id})
+	if report.completion == nil || !rs.ended(id) {
+		rs.onComplete(c, id)
 		return
 	}
-	a.awaitReply(c, uint64(id))
-	a.submit(c, *report.completion, 0, uint64(id))
+	rs.awaitReply(c, uint64(id))
+	rs.cluster.submit(c, *report.completion, 0, uint64(id))
 }
 
-// onCompleted handles the controller's replies. For a reassignment, it schedules another check if the
-// controller did not record the completion, or if the next reassignment has finished meanwhile.
-func (a *Actor) onCompleted(c *kit.Context, m metadata.Submitted) {
-	a.timers.Cancel(replyOverdue{m.Token})
-	if m.Token&recoveryToken != 0 {
-		a.onReconfigured(c, m)
-		return
-	}
-	if m.Token == barrierToken {
-		a.onReadBarrier(c, m)
-		return
-	}
-	if m.Token == witnessToken {
-		return // the next check finds the rest
-	}
+// onCompleted schedules another check if the controller did not record the completion, or if the next
+// reassignment has finished meanwhile.
+func (rs *reassignments) onCompleted(c *kit.Context, m metadata.Submitted) {
 	id := wal.GroupID(m.Token)
 	if m.Err != nil {
 		c.Log().Debug().Err(m.Err).Uint64("group", m.Token).
 			Msg("cannot record the end of a reassignment yet; retrying")
-	} else if !a.ended(id) {
-		a.onComplete(c, complete{group: id})
+	} else if !rs.ended(id) {
+		rs.onComplete(c, id)
 		return
 	}
-	a.timers.After(c, completeAfter, complete{group: id})
+	rs.timers.After(c, completeAfter, complete{group: id})
 }
 
 // ended reports whether a group that this node leads has finished a reassignment that the image still
 // shows.
-func (a *Actor) ended(id wal.GroupID) bool {
-	p, one := a.assigned(id)
+func (rs *reassignments) ended(id wal.GroupID) bool {
+	p, one := rs.actors.assigned(id)
 	return one != nil && reassigned(p, one.replica.Leadership(), one.replica.Members())
 }
 
 // onComplete ends a report, and starts the next one if there is something to report.
-func (a *Actor) onComplete(c *kit.Context, m complete) {
-	delete(a.completing, m.group)
-	if p, one := a.assigned(m.group); one != nil {
-		a.maybeComplete(c, p, one)
+func (rs *reassignments) onComplete(c *kit.Context, id wal.GroupID) {
+	delete(rs.completing, id)
+	if p, one := rs.actors.assigned(id); one != nil {
+		rs.maybeComplete(c, p, one)
 	}
+}
+
+func (rs *reassignments) awaitReply(c *kit.Context, token uint64) {
+	rs.timers.Cancel(replyOverdue{token})
+	rs.timers.After(c, replyTimeout, replyOverdue{token})
 }

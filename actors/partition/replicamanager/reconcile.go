@@ -16,9 +16,9 @@ const resubscribeAfter = 100 * time.Millisecond
 
 // onStarted subscribes to the image and to the links; everything else follows from that.
 func (a *Actor) onStarted(c *kit.Context) {
-	a.context = c
+	a.connect(c)
 	a.timers.Start(c, resync.Period)
-	a.loadRequests(c)
+	a.requests.load(c)
 	a.subscribe(c)
 	c.Every(a.options.RetentionInterval, sweep{})
 	if a.options.EraseAfter > 0 {
@@ -38,31 +38,16 @@ func (a *Actor) subscribe(c *kit.Context) {
 	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
 
-// submit sends a request to the controller. A timeout of 0 stands for the default of metadata.Submit.
-func (a *Actor) submit(c *kit.Context, request any, timeout time.Duration, token uint64) {
-	a.options.Metadata.Tell(metadata.Submit{Request: request, Timeout: timeout, ReplyTo: c.Self(), Token: token})
-}
-
 // onImageChanged makes this node follow the image.
-//
-// An image is ignored if it may lack changes that were committed before this process began, or if it is older
-// than the last one that was followed. This node may have been a member of a group, have left it, and have
-// come back since with a new replica id: an image from between the two would delete the current replica, with
-// records that it has acknowledged.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	if a.image == nil && !m.CaughtUp {
+	isFirst := a.cluster.image == nil
+	adopted, whole := a.cluster.follow(m)
+	if !adopted {
 		return
 	}
-	if a.image != nil && m.Image.Version() < a.image.Version() {
-		a.behind = true
-		return
+	if !isFirst {
+		a.requests.releasePins(m.Events)
 	}
-	whole := a.image == nil || a.behind || m.First ||
-		m.Image.Version()-a.image.Version() > uint64(len(m.Events)) // Each event raises the version by one.
-	if a.image != nil {
-		a.releasePins(m.Events)
-	}
-	a.image, a.behind = m.Image, false
 	if whole {
 		a.reconcile(c)
 	} else {
@@ -70,9 +55,12 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 			a.onEvent(c, event)
 		}
 	}
-	if m.CaughtUp && !a.cleared {
-		a.cleared = true
-		a.clearStrays(c)
+	if m.CaughtUp && !a.strays.cleared {
+		a.strays.cleared = true
+		if a.cluster.image.ClusterID() != "" { // Without a cluster the image has no topics.
+			a.strays.clearAll(c)
+			a.reviewMoves(c)
+		}
 	}
 }
 
@@ -83,19 +71,19 @@ func (a *Actor) reconcile(c *kit.Context) {
 	for topic := range a.options.Table.Each {
 		gone[topic.ID] = struct{}{}
 	}
-	for id := range a.followed {
+	for id := range a.index.followed {
 		gone[id] = struct{}{}
 	}
-	for topic := range a.image.Topics() {
+	for topic := range a.cluster.image.Topics() {
 		delete(gone, topic.ID)
 	}
 	for id := range kit.InOrderOf(gone, image.TopicID.Compare) {
 		a.remove(c, id)
 	}
-	for topic := range a.image.Topics() {
+	for topic := range a.cluster.image.Topics() {
 		a.host(c, topic)
 	}
-	a.leaderWaiters.seen(a.image)
+	a.tracker.waiters.seen(a.cluster.image)
 }
 
 // onEvent finds the topics that an event concerns. Their current state is in the image, which may be newer.
@@ -114,28 +102,28 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 	case image.BrokerRegistered:
 		a.onBrokerRegistered(c, e)
 		if e.Previous == nil { // The default of min.insync.replicas depends on the number of brokers.
-			a.configureAll()
+			a.configureAll(c)
 		}
 	case image.PlacementAltered:
-		a.checkLeaderships(c)
+		a.balancer.checkAll(c)
 		a.reviewMoves(c)
 	case image.TopicConfigured:
-		a.configure(e.Topic)
+		a.configure(c, e.Topic)
 	case image.BrokerConfigured, image.BrokerUnregistered:
-		a.configureAll()
+		a.configureAll(c)
 		a.reviewMoves(c)
-		if a.avoidsLeading(a.options.NodeID) {
-			a.checkLeaderships(c)
+		if a.cluster.avoidsLeading(a.options.NodeID) {
+			a.balancer.checkAll(c)
 		}
 	}
 }
 
-func (a *Actor) configureAll() {
-	if a.image == nil {
+func (a *Actor) configureAll(c *kit.Context) {
+	if a.cluster.image == nil {
 		return
 	}
-	for topic := range a.image.Topics() {
-		a.configure(topic)
+	for topic := range a.cluster.image.Topics() {
+		a.configure(c, topic)
 	}
 }
 
@@ -151,39 +139,45 @@ func (a *Actor) onBrokerRegistered(c *kit.Context, e image.BrokerRegistered) {
 		a.follow(c, topic.ID)
 	}
 	if len(e.Topics) > 0 {
-		a.scheduleQuorumCheck(c) // the lost disk may have cost partitions their quorum
+		a.recovery.scheduleCheck(c) // the lost disk may have cost partitions their quorum
 	}
 }
 
 // followPartitions brings the replicas of some partitions in line with the image. It follows the whole topic
 // if that is gone, or if one of the partitions has a new Raft group.
 func (a *Actor) followPartitions(c *kit.Context, id image.TopicID, indexes ...int32) {
-	topic := a.image.TopicByID(id)
+	topic := a.cluster.image.TopicByID(id)
 	var partitions []image.Partition
 	for _, index := range indexes {
 		p, found := topic.Partition(index)
-		if !found || a.tracked[p.Group] == nil {
+		if !found || a.index.tracked[p.Group] == nil {
 			a.follow(c, id)
 			return
 		}
 		partitions = append(partitions, p)
 	}
 	if len(partitions) > 0 {
-		a.reconcileWitnesses(c, topic, partitions...)
+		a.witnesses.reconcile(c, topic, partitions...)
 		a.updateActors(c, id, partitions, a.updateTable(c, topic, partitions))
 	}
 	for _, p := range partitions {
 		if p.Epoch != 0 && !p.Pinned { // A format without epochs does not mark the changes of clients.
-			a.checkLeadership(c, p, a.local(p.Group))
+			a.balancer.check(c, p, a.index.local(p.Group))
 		}
 	}
 }
 
 // follow brings the replicas of one topic in line with the image.
 func (a *Actor) follow(c *kit.Context, id image.TopicID) {
-	if topic := a.image.TopicByID(id); topic != nil {
+	if topic := a.cluster.image.TopicByID(id); topic != nil {
 		a.host(c, topic)
 	} else {
 		a.remove(c, id)
+	}
+}
+
+func (a *Actor) onPlaceAgain(c *kit.Context) {
+	if a.places.save(c) {
+		a.reconcile(c)
 	}
 }

@@ -3,6 +3,7 @@ package replicamanager
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -12,23 +13,29 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// onRetain proposes a new log start offset for every local leader that has more data than its retention
+// retention runs the retention sweeps.
+type retention struct {
+	index    *groupIndex
+	expiring map[wal.GroupID]events.Event // the deletions that the last sweep has proposed
+}
+
+// sweep proposes a new log start offset for every local leader that has more data than its retention
 // allows. It also proposes to expire idle producers (producer.id.expiration.ms). Followers apply both when
 // the proposals commit, unless their disk is full. The check costs a few atomic operations per
 // replica, and sends no message if there is nothing to delete and no producer state.
-func (a *Actor) onRetain(c *kit.Context) {
+func (r *retention) sweep(c *kit.Context, producerExpiration time.Duration) {
 	now := c.Now().UnixMilli()
-	a.expiring = map[wal.GroupID]events.Event{}
-	silent := now - a.options.ProducerExpiration().Milliseconds()
-	for replica := range a.eachReplica {
-		a.retain(c, replica, now, silent)
+	r.expiring = map[wal.GroupID]events.Event{}
+	silent := now - producerExpiration.Milliseconds()
+	for replica := range r.index.eachReplica {
+		r.retain(c, replica, now, silent)
 	}
 }
 
 // retain applies retention to one replica, and expires the producers that have been idle since the time
 // silent. Both times are Unix milliseconds.
-func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent int64) {
-	a.guard(func() { replica.CheckFollowerRetention(now) })
+func (r *retention) retain(c *kit.Context, replica *partition.Replica, now, silent int64) {
+	c.Guard(func() { replica.CheckFollowerRetention(now) })
 	view := replica.View()
 	if view == nil || !replica.Leadership().Ready {
 		return
@@ -42,7 +49,7 @@ func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent i
 	}
 	c.Log().Debug().Str("topic", replica.Topic).Int32("partition", replica.Partition).
 		Int64("log_start", int64(start)).Msg("retention advances the log start")
-	a.expiring[replica.Group] = events.Event{
+	r.expiring[replica.Group] = events.Event{
 		Kind: events.RecordsExpired, Text: "retention has deleted records", Cause: limitsOf(replica.Config().Log),
 		Count: int64(start - view.Start()), Topics: []string{replica.Topic},
 	}
@@ -62,12 +69,12 @@ func limitsOf(config partitionlog.Config) string {
 	return strings.Join(limits, ", and ")
 }
 
-// onRetained publishes a deletion, or logs a rejected proposal. The next sweep retries that.
-func (a *Actor) onRetained(c *kit.Context, m group.Proposed) {
-	if deletion, is := a.expiring[wal.GroupID(m.Token)]; is && m.Err == nil {
+// onProposed publishes a deletion, or logs a rejected proposal. The next sweep retries that.
+func (r *retention) onProposed(c *kit.Context, m group.Proposed) {
+	if deletion, is := r.expiring[wal.GroupID(m.Token)]; is && m.Err == nil {
 		c.Publish(deletion)
 	}
-	delete(a.expiring, wal.GroupID(m.Token))
+	delete(r.expiring, wal.GroupID(m.Token))
 	if m.Err != nil {
 		c.Log().Debug().Err(m.Err).Msg("retention could not advance the log start or expire producers")
 	}

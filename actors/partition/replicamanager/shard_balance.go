@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 // This file decides when the planner looks for moves that nobody has asked for: off a disk that is too full,
@@ -45,46 +46,46 @@ type moveBackoff struct{ until, ticks int }
 func (m *move) automatic() bool { return m.reason != image.ByHand }
 
 // improvementDue reports whether the planner has to look now.
-func (a *Actor) improvementDue() bool {
-	last := &a.moves.improvement
-	requested := a.image.Balancing() == image.BalancingOnRequest && last.version != a.image.PlacementVersion()
+func (pl *shardPlanner) improvementDue() bool {
+	last, version := &pl.improvement, pl.cluster.image.PlacementVersion()
+	requested := pl.cluster.image.Balancing() == image.BalancingOnRequest && last.version != version
 	if last.planned == 0 {
-		return a.ticks >= maxOpeningTicks || (requested || a.ticks >= improveTicks) &&
-			!slices.ContainsFunc(slices.Collect(a.eachReplica), mover.IsOpening)
+		return *pl.ticks >= maxOpeningTicks || (requested || *pl.ticks >= improveTicks) &&
+			!slices.ContainsFunc(slices.Collect(pl.index.eachReplica), mover.IsOpening)
 	}
 	waits := func(m *move) bool { return m.automatic() && m.phase == waiting }
-	return a.ticks-last.planned >= last.pause || last.version != a.image.PlacementVersion() ||
-		last.balancing && (!maps.Equal(last.arrivals, a.options.Moves.Arrivals()) ||
-			a.ticks > last.planned && !slices.ContainsFunc(a.moves.planned, waits))
+	return *pl.ticks-last.planned >= last.pause || last.version != version ||
+		last.balancing && (!maps.Equal(last.arrivals, pl.table.Arrivals()) ||
+			*pl.ticks > last.planned && !slices.ContainsFunc(pl.planned, waits))
 }
 
 // keepsImproving reports whether an automatic move goes on, and starts the backoff of one that has failed.
-func (a *Actor) keepsImproving(m *move, replanning bool) bool {
+func (pl *shardPlanner) keepsImproving(m *move, replanning bool) bool {
 	switch {
-	case a.moves.pins.Partitions[m.name] || m.to.Offline() != nil || a.moves.settings.Cordons(m.to.Disk):
+	case pl.requests.pins.Partitions[m.name] || m.to.Offline() != nil || pl.settings.Cordons(m.to.Disk):
 		return false
 	case m.failure != nil || m.phase == waiting && m.obstacle != nil,
 		m.phase == copying && m.progress.FallsBehind():
-		ticks := min(max(2*a.moves.backoffs[m.name].ticks, minBackoff), maxBackoff)
-		a.moves.backoffs[m.name] = moveBackoff{a.ticks + ticks, ticks}
+		ticks := min(max(2*pl.backoffs[m.name].ticks, minBackoff), maxBackoff)
+		pl.backoffs[m.name] = moveBackoff{*pl.ticks + ticks, ticks}
 		return false
 	}
 	return m.phase != waiting || !replanning
 }
 
 // improve returns the automatic moves that follow those which are running.
-func (a *Actor) improve(l *layout) (moves []*move) {
-	last, version := a.moves.improvement, a.image.PlacementVersion()
-	requested := a.image.Balancing() == image.BalancingOnRequest
-	next := improvement{planned: max(a.ticks, 1), version: version, arrivals: a.options.Moves.Arrivals()}
+func (pl *shardPlanner) improve(l *layout) (moves []*move) {
+	last, version := pl.improvement, pl.cluster.image.PlacementVersion()
+	requested := pl.cluster.image.Balancing() == image.BalancingOnRequest
+	next := improvement{planned: max(*pl.ticks, 1), version: version, arrivals: pl.table.Arrivals()}
 	next.pause = min(improveTicks+len(l.replicas)/replicasPerTick, maxImproveTicks)
-	defer func() { a.moves.improvement = next }()
-	if a.image.StateOf(a.options.NodeID) != image.Active || !a.spreads() {
+	defer func() { pl.improvement = next }()
+	if pl.cluster.image.StateOf(pl.cluster.self) != image.Active || !pl.spreads() {
 		return nil
 	}
 	for _, planned := range l.Improve(maxImprovements, last.balancing || requested && version != last.version) {
 		replica, to := l.replicas[planned.Replica], l.shards[planned.To]
-		if a.moves.settings.Automatic || requested {
+		if pl.settings.Automatic || requested {
 			m := newMove(replica)
 			m.to, m.reason = to, planned.Reason
 			moves = append(moves, m)
@@ -92,7 +93,7 @@ func (a *Actor) improve(l *layout) (moves []*move) {
 			next.held = append(next.held, mover.Move{Replica: replica, To: to, Reason: planned.Reason})
 		}
 	}
-	for _, m := range slices.Concat(moves, a.moves.planned) {
+	for _, m := range slices.Concat(moves, pl.planned) {
 		next.balancing = next.balancing || m.automatic()
 	}
 	for index, replica := range l.replicas {
@@ -104,4 +105,12 @@ func (a *Actor) improve(l *layout) (moves []*move) {
 		}
 	}
 	return moves
+}
+
+// isReplaced reports whether a new disk works in the place of a shard's, and automatic moves are on. It waits
+// until the controller has had the time to announce the sizes of the replicas.
+func (pl *shardPlanner) isReplaced(s *shard.Shard) bool {
+	inPlace := func(other *shard.Shard) bool { return other.Disk == s.Disk && other.Offline() == nil }
+	return !s.Opened() && !s.FailedAlone && pl.settings.Automatic && *pl.ticks >= 2*improveTicks &&
+		slices.ContainsFunc(pl.places.shards.All(), inPlace)
 }

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/storage/shard"
 )
 
-// This file describes the node to the planner.
+// This file describes the node to placement.ShardPlanner, and chooses the shard of a new replica.
 
 // layout is a planner with the shards and replicas that its indexes stand for.
 type layout struct {
@@ -21,43 +22,32 @@ type layout struct {
 	replicas []*partition.Replica
 }
 
-// eachReplica iterates over the replicas in the table, ordered by topic and partition.
-func (a *Actor) eachReplica(yield func(*partition.Replica) bool) {
-	for topic := range a.options.Table.Each {
-		for _, replica := range topic.Replicas {
-			if replica != nil && !yield(replica) {
-				return
-			}
-		}
-	}
-}
-
 // newLayout describes the shards that are online, with their replicas and the moves that have a destination.
-func (a *Actor) newLayout(replicas []*partition.Replica) *layout {
-	l, settings := new(layout), a.options.Moves.Settings()
+func (pl *shardPlanner) newLayout(replicas []*partition.Replica) *layout {
+	l, settings := new(layout), pl.table.Settings()
 	in := placement.Layout{
-		Node: a.options.NodeID, Disks: a.options.Moves.Disks(settings), Observed: a.moves.rates.observed,
+		Node: pl.cluster.self, Disks: pl.table.Disks(settings), Observed: pl.rates.observed,
 		DiskPercent: settings.DiskPercent, Replicas: make([]placement.LocalReplica, 0, len(replicas)),
 	}
-	for _, s := range a.options.Shards.All() {
+	for _, s := range pl.places.shards.All() {
 		if disk := slices.IndexFunc(in.Disks, func(d placement.Disk) bool { return d.Path == s.Disk }); disk >= 0 {
-			l.shards = append(l.shards, s)
-			in.Shards = append(in.Shards, placement.Shard{Disk: disk, Surplus: s.Surplus, Others: a.countOn(s)})
+			described := placement.Shard{Disk: disk, Surplus: s.Surplus, Others: pl.places.countOn(s)}
+			l.shards, in.Shards = append(l.shards, s), append(in.Shards, described)
 		}
 	}
-	arrivals := maps.Clone(a.options.Moves.Arrivals())
+	arrivals := maps.Clone(pl.table.Arrivals())
 	for _, replica := range replicas {
 		from := slices.Index(l.shards, partition.ShardOf(replica))
 		if from < 0 {
 			continue
 		}
 		name := replica.Name()
-		local := a.describeReplica(replica, name)
+		local := pl.describeReplica(replica, name)
 		in.Disks[in.Shards[from].Disk].Replicas += local.Bytes
 		in.Shards[from].Others = max(in.Shards[from].Others-1, 0)
 		local.Bytes, local.Shard, local.To = max(local.Bytes, arrivals[replica.Group].Bytes), from, from
 		delete(arrivals, replica.Group)
-		if m := a.moves.byName[name]; m != nil && !m.undecided && slices.Contains(l.shards, m.to) {
+		if m := pl.byName[name]; m != nil && !m.undecided && slices.Contains(l.shards, m.to) {
 			_, copied := m.progress.Copied()
 			local.To = slices.Index(l.shards, m.to)
 			in.Disks[in.Shards[local.To].Disk].Replicas += copied
@@ -65,8 +55,8 @@ func (a *Actor) newLayout(replicas []*partition.Replica) *layout {
 		l.replicas, in.Replicas = append(l.replicas, replica), append(in.Replicas, local)
 	}
 	for at := range in.Disks {
-		mover.CountDepartures(&in.Disks[at], a.moves.departures)
-		a.moves.overheads[in.Disks[at].Path] = mover.OverheadOf(in.Disks[at])
+		mover.CountDepartures(&in.Disks[at], pl.departures)
+		pl.overheads[in.Disks[at].Path] = mover.OverheadOf(in.Disks[at])
 	}
 	in.Expected = slices.Collect(maps.Values(arrivals))
 	l.ShardPlanner = placement.NewShardPlanner(in)
@@ -74,20 +64,20 @@ func (a *Actor) newLayout(replicas []*partition.Replica) *layout {
 }
 
 // describeReplica returns a replica without its place.
-func (a *Actor) describeReplica(replica *partition.Replica, name string) placement.LocalReplica {
+func (pl *shardPlanner) describeReplica(replica *partition.Replica, name string) placement.LocalReplica {
 	local := placement.LocalReplica{
-		Group: replica.Group, Topic: replica.TopicID, WriteRate: a.moves.rates.of(name),
+		Group: replica.Group, Topic: replica.TopicID, WriteRate: pl.rates.of(name),
 	}
 	local.Bytes, local.Swing = mover.SizeOf(replica)
-	p, exists := a.image.TopicByID(replica.TopicID).Partition(replica.Partition)
-	local.Leads = exists && p.Preferred().Broker() == a.options.NodeID
+	p, exists := pl.cluster.image.TopicByID(replica.TopicID).Partition(replica.Partition)
+	local.Leads = exists && p.Preferred().Broker() == pl.cluster.self
 	switch {
-	case a.moves.pins.Partitions[name]:
+	case pl.requests.pins.Partitions[name]:
 		local.Mobility = placement.Pinned
-	case !exists || p.Reassigning() || !partition.IsWhole(replica) || a.ticks < a.moves.backoffs[name].until:
+	case !exists || p.Reassigning() || !partition.IsWhole(replica) || *pl.ticks < pl.backoffs[name].until:
 		local.Mobility = placement.Immobile
-	case uint64(replica.Group) <= a.moves.pins.UnknownThrough,
-		len(p.Replicas) > 1 && len(a.options.Leaders.Of(p.Group).InSync) < len(p.Replicas): // Writes would pause.
+	case uint64(replica.Group) <= pl.requests.pins.UnknownThrough,
+		len(p.Replicas) > 1 && len(pl.index.leaders.Of(p.Group).InSync) < len(p.Replicas): // Writes would pause.
 		local.Mobility = placement.MovesForSpace
 	}
 	return local
@@ -154,3 +144,76 @@ func (w *writeRates) sample(now time.Time, replicas []*partition.Replica) {
 
 // of returns the bytes per second of a replica.
 func (w *writeRates) of(name string) int64 { return int64(w.byName[name].sum / max(w.seconds, 1)) }
+
+// place returns the shard of a replica or a witness, which may start after savePlaces. A witness is too small
+// to need a choice.
+func (pl *shardPlanner) place(topic *image.Topic, p image.Partition, id image.ReplicaID) *shard.Shard {
+	_, isReplica := p.ReplicaOn(pl.cluster.self)
+	s := pl.places.keeps(shard.Replica{
+		Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: pl.adopts(p, id),
+		AtHome: !isReplica || !pl.spreads(),
+	})
+	if s == nil {
+		s = pl.chooseShard(topic, p)
+	}
+	pl.places.assign(p.Group, uint64(id), s, p.Former...)
+	return s
+}
+
+// adopts reports whether a replica needs the log that the former group of its partition has on this node. If
+// the manager forgets a disk that was given up, the replica stays offline until the operator repeats that.
+func (pl *shardPlanner) adopts(p image.Partition, id image.ReplicaID) bool {
+	return id.Founder() && !id.Witness() && len(p.Former) > 0 && !pl.givenUp[p.Former[0]]
+}
+
+// spreads reports whether replicas may be on other shards than the data directory.
+func (pl *shardPlanner) spreads() bool {
+	return pl.spreadAtOnce || pl.cluster.image.Reads(image.PolicyFormat)
+}
+
+// chooseShard returns the shard of a new replica. That is one in the directory that a client has asked for,
+// if it takes replicas.
+func (pl *shardPlanner) chooseShard(topic *image.Topic, p image.Partition) *shard.Shard {
+	name := directoryName(topic.Name, p.Index)
+	dir := pl.requests.preferred[name]
+	delete(pl.requests.preferred, name)
+	if first := pl.places.firstShardOf(dir); first == nil || first.Offline() != nil ||
+		pl.table.Settings().Cordons(first.Disk) {
+		dir = ""
+	}
+	pl.requests.pins.set(dir != "", name)
+	l := pl.placingLayout()
+	replica, reserved := pl.describeNew(topic.ID, p)
+	return l.shards[l.Place(replica, l.named(dir), reserved)]
+}
+
+// admitsGiveUp prepares for the replacement of a replica on a failed disk. It returns false if another copy
+// does not fit on the node, as far as its size is known.
+func (pl *shardPlanner) admitsGiveUp(topic image.TopicID, p image.Partition, newGroup bool) bool {
+	if !newGroup && !pl.places.shardOf(p.Group).FailedAlone {
+		replica, reserved := pl.describeNew(topic, p)
+		if replica.Bytes != 0 && !pl.placingLayout().PlaceIfItFits(replica, reserved) {
+			return false
+		}
+	}
+	// A replica that is renewed in its group gets a log again, which a later group may need.
+	pl.givenUp[p.Group] = newGroup
+	return true
+}
+
+// placingLayout returns the layout that counts the new replicas of this turn.
+func (pl *shardPlanner) placingLayout() *layout {
+	if pl.placing == nil {
+		pl.placing = pl.newLayout(slices.Collect(pl.index.eachReplica))
+	}
+	return pl.placing
+}
+
+// describeNew returns a replica that does not exist yet, and the disk that the controller has reserved for
+// it.
+func (pl *shardPlanner) describeNew(topic image.TopicID, p image.Partition) (placement.LocalReplica, string) {
+	arrival := pl.table.Arrivals()[p.Group]
+	return placement.LocalReplica{
+		Group: p.Group, Topic: topic, Bytes: arrival.Bytes, Leads: p.Preferred().Broker() == pl.cluster.self,
+	}, arrival.Disk
+}

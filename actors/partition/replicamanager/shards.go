@@ -6,11 +6,14 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/resync"
+	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
+	"github.com/chronik-go/chronik/storage/walactor"
 )
 
 // placeAgain is the timer message that starts the replicas whose shards could not be recorded.
@@ -18,103 +21,149 @@ type placeAgain struct{}
 
 const placeAgainAfter = time.Second
 
+// shardPlaces keeps the list of the shards on which the Raft groups of this node are. A replica starts only
+// on the shard that the durable list names.
+type shardPlaces struct {
+	context *kit.Context // only for Guard
+	cluster *clusterView
+	index   *groupIndex
+	timers  *resync.Timers
+	shards  *shard.Set
+	options map[*shard.Shard]*partition.Options
+}
+
 // on returns the options of the replicas on a shard.
-func (a *Actor) on(s *shard.Shard) *partition.Options { return a.options.Partitions[s] }
+func (sp *shardPlaces) on(s *shard.Shard) *partition.Options { return sp.options[s] }
 
 // shardOf returns the shard that has the Raft log of a group.
-func (a *Actor) shardOf(group wal.GroupID) (s *shard.Shard) {
-	a.guard(func() { s = a.options.Shards.Of(group) })
+func (sp *shardPlaces) shardOf(group wal.GroupID) (s *shard.Shard) {
+	sp.context.Guard(func() { s = sp.shards.Of(group) })
 	return s
 }
 
-// place returns the shard of a replica or a witness, which may start after savePlaces. A witness is too small
-// to need a choice.
-func (a *Actor) place(topic *image.Topic, p image.Partition, id image.ReplicaID) (s *shard.Shard) {
-	_, isReplica := p.ReplicaOn(a.options.NodeID)
-	replica := shard.Replica{
-		Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: a.adopts(p, id),
-		AtHome: !isReplica || !a.spreads(),
+// keeps returns the shard on which a replica has to be, or nil if there is a choice.
+func (sp *shardPlaces) keeps(replica shard.Replica) (s *shard.Shard) {
+	sp.context.Guard(func() { s = sp.shards.Keeps(replica) })
+	return s
+}
+
+// assign lists a shard for a group. The places of its former groups would keep a disk without replicas in
+// data_dirs, so they go.
+func (sp *shardPlaces) assign(group wal.GroupID, replica uint64, s *shard.Shard, former ...wal.GroupID) {
+	sp.context.Guard(func() {
+		sp.shards.Assign(group, replica, s)
+		for _, id := range former {
+			sp.shards.Release(id)
+		}
+	})
+}
+
+// save makes the places of the replicas durable, and reports whether that has worked.
+func (sp *shardPlaces) save(c *kit.Context) bool {
+	var err error
+	if c.Guard(func() { err = sp.shards.Save() }); err != nil {
+		c.Log().Warn().Err(err).Msg("cannot record on which disks the replicas are; new replicas wait for that")
+		sp.timers.Cancel(placeAgain{})
+		sp.timers.After(c, placeAgainAfter, placeAgain{})
 	}
-	if a.guard(func() { s = a.options.Shards.Keeps(replica) }); s == nil {
-		s = a.chooseShard(topic, p)
+	return err == nil
+}
+
+// release forgets the place of a group that its WAL has forgotten, unless the node has the group again.
+// The next scan of the replicas saves that.
+func (sp *shardPlaces) release(group wal.GroupID) {
+	if _, witness := sp.index.witnessOf(group); witness == nil && sp.index.local(group) == nil {
+		sp.context.Guard(func() { sp.shards.Release(group) })
 	}
-	a.guard(func() {
-		a.options.Shards.Assign(p.Group, uint64(id), s)
-		for _, former := range p.Former { // Their places would keep a disk without replicas in data_dirs.
-			a.options.Shards.Release(former)
+}
+
+// removeGroup has the WAL of a shard forget a group that does not run. The reply is raftactor.Stopped.
+func (sp *shardPlaces) removeGroup(s *shard.Shard, group wal.GroupID, replyTo kit.Address) {
+	if s != sp.shardOf(group) && replyTo.IsZero() { // The host would merge it with the Stop for its own shard.
+		writeTombstone(s, group, replyTo)
+		return
+	}
+	sp.index.raft.Tell(raftactor.Stop{
+		Group: group, Storage: partition.StorageOf(s), Remove: true, ReplyTo: replyTo,
+	})
+}
+
+// placeOf returns the shard that the list has for a partition, or nil.
+func (sp *shardPlaces) placeOf(p image.Partition) (s *shard.Shard) {
+	groups := append([]wal.GroupID{p.Group}, p.Former...)
+	sp.context.Guard(func() {
+		for i := 0; s == nil && i < len(groups); i++ {
+			s = sp.shards.Find(groups[i])
 		}
 	})
 	return s
 }
 
-// spreads reports whether replicas may be on other shards than the data directory.
-func (a *Actor) spreads() bool { return a.options.SpreadAtOnce || a.image.Reads(image.PolicyFormat) }
-
-// chooseShard returns the shard of a new replica. That is one in the directory that a client has asked for,
-// if it takes replicas.
-func (a *Actor) chooseShard(topic *image.Topic, p image.Partition) *shard.Shard {
-	name := directoryName(topic.Name, p.Index)
-	dir := a.moves.preferred[name]
-	delete(a.moves.preferred, name)
-	if first := a.firstShardOf(dir); first == nil || first.Offline() != nil ||
-		a.options.Moves.Settings().Cordons(first.Disk) {
-		dir = ""
-	}
-	a.moves.pins.set(dir != "", name)
-	l := a.placingLayout()
-	replica, reserved := a.describeNew(topic.ID, p)
-	return l.shards[l.Place(replica, l.named(dir), reserved)]
+// writeTombstone has the WAL of a shard forget a group that does not run there.
+func writeTombstone(s *shard.Shard, group wal.GroupID, replyTo kit.Address) {
+	s.Janitor.Tell(janitor.Unregister{Group: group})
+	s.WAL.Tell(walactor.Append{Update: wal.Update{Group: group, Remove: true}, ReplyTo: replyTo})
 }
 
-// placingLayout returns the layout that counts the new replicas of this turn.
-func (a *Actor) placingLayout() *layout {
-	if a.moves.placing == nil {
-		a.moves.placing = a.newLayout(slices.Collect(a.eachReplica))
-	}
-	return a.moves.placing
+func (sp *shardPlaces) countOn(s *shard.Shard) (count int) {
+	sp.context.Guard(func() { count = sp.shards.Count(s) })
+	return count
 }
 
-// describeNew returns a replica that does not exist yet, and the disk that the controller has reserved for
-// it.
-func (a *Actor) describeNew(topic image.TopicID, p image.Partition) (placement.LocalReplica, string) {
-	arrival := a.options.Moves.Arrivals()[p.Group]
-	return placement.LocalReplica{
-		Group: p.Group, Topic: topic, Bytes: arrival.Bytes, Leads: p.Preferred().Broker() == a.options.NodeID,
-	}, arrival.Disk
-}
-
-// savePlaces makes the places of the replicas durable, and reports whether that has worked.
-func (a *Actor) savePlaces(c *kit.Context) bool {
-	var err error
-	if a.guard(func() { err = a.options.Shards.Save() }); err != nil {
-		c.Log().Warn().Err(err).Msg("cannot record on which disks the replicas are; new replicas wait for that")
-		a.timers.Cancel(placeAgain{})
-		a.timers.After(c, placeAgainAfter, placeAgain{})
-	}
-	return err == nil
-}
-
-func (a *Actor) onPlaceAgain(c *kit.Context) {
-	if a.savePlaces(c) {
-		a.reconcile(c)
-	}
-}
-
-// release forgets the place of a group that its WAL has forgotten, unless the node has the group again.
-// The next scan of the replicas saves that.
-func (a *Actor) release(group wal.GroupID) {
-	if _, witness := a.witnessOf(group); witness == nil && a.local(group) == nil {
-		a.guard(func() { a.options.Shards.Release(group) })
-	}
-}
-
-// removeGroup has the WAL of a shard forget a group that does not run. The reply is raftactor.Stopped.
-func (a *Actor) removeGroup(s *shard.Shard, group wal.GroupID, replyTo kit.Address) {
-	if s != a.shardOf(group) && replyTo.IsZero() { // The host would merge it with the Stop for its own shard.
-		writeTombstone(s, group, replyTo)
-		return
-	}
-	a.options.Raft.Tell(raftactor.Stop{
-		Group: group, Storage: partition.StorageOf(s), Remove: true, ReplyTo: replyTo,
+// hasMoved reports whether the list has another shard for a replica than its handle. The replica is stopped
+// then.
+func (sp *shardPlaces) hasMoved(replica *partition.Replica) (moved bool) {
+	sp.context.Guard(func() {
+		listed := sp.shards.Find(replica.Group)
+		moved = listed != nil && listed != partition.ShardOf(replica)
 	})
+	return moved
+}
+
+// matches reports whether replica, which may be nil, is what a partition assigns to this node, and is on the
+// right shard.
+func (sp *shardPlaces) matches(replica *partition.Replica, p image.Partition) bool {
+	return sp.cluster.isAssigned(replica, p) && (replica == nil || !sp.hasMoved(replica))
+}
+
+// firstShardOf returns a shard that a directory stands for, or nil if the node has none.
+func (sp *shardPlaces) firstShardOf(dir string) *shard.Shard {
+	all := slices.Concat(sp.shards.All(), sp.shards.Unopened())
+	if i := slices.IndexFunc(all, func(s *shard.Shard) bool { return dir != "" && s.IsIn(dir) }); i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// retireShards marks the surplus shards that have become empty. One with a leftover or a stray
+// directory stays.
+func (sp *shardPlaces) retireShards(c *kit.Context, leftovers []*mover.Leftover) {
+	for _, s := range sp.shards.All() {
+		onIt := func(l *mover.Leftover) bool { return l.Shard == s }
+		if !s.Surplus || s.Offline() != nil || sp.countOn(s) > 0 || slices.ContainsFunc(leftovers, onIt) {
+			continue
+		}
+		c.Guard(func() {
+			if sp.shards.IsRetired(s) {
+				return
+			}
+			if names, err := sp.on(s).FS.List(s.Topics()); err == nil && len(names) == 0 {
+				sp.shards.Retire(s)
+				c.Log().Info().Str("shard", s.Path()).Msg("a surplus shard is empty; the next start removes it")
+			}
+		})
+	}
+}
+
+// removeRetiredShards removes the shards that an earlier process has emptied.
+func (sp *shardPlaces) removeRetiredShards(c *kit.Context) {
+	for _, s := range sp.shards.All() {
+		var err error
+		if s.Offline() == nil {
+			c.Guard(func() { err = sp.shards.RemoveRetired(sp.on(s).FS, s) })
+		}
+		if err != nil {
+			c.Log().Warn().Err(err).Str("disk", s.Disk).Msg("cannot remove an empty shard; the next start tries again")
+		}
+	}
 }

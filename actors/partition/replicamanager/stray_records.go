@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -16,6 +17,11 @@ import (
 // have the last copy of their records, so each group is removed only after these are saved in a stray
 // directory. A group whose records cannot be saved stays in the WAL, and the next start tries again.
 type unknownGroups struct {
+	cluster *clusterView
+	index   *groupIndex
+	places  *shardPlaces
+	timers  *resync.Timers
+
 	queue []wal.GroupID
 	copy  *partitionlog.StrayCopy // of the first group, once it is loaded
 	waits int                     // how often that copy has waited for the renaming of its directory
@@ -31,72 +37,70 @@ const (
 	maxStrayWaits = 60
 )
 
-// loadUnknownGroup begins with the first group of a queue.
-func (a *Actor) loadUnknownGroup(c *kit.Context, queue []wal.GroupID) {
-	for len(queue) > 0 && a.isNamed(queue[0]) { // The metadata has named the group meanwhile.
+// load begins with the first group of a queue.
+func (u *unknownGroups) load(c *kit.Context, queue []wal.GroupID) {
+	for len(queue) > 0 && u.isNamed(queue[0]) { // The metadata has named the group meanwhile.
 		queue = queue[1:]
 	}
-	if a.unknown = (unknownGroups{queue: queue}); len(queue) > 0 {
-		a.shardOf(queue[0]).WAL.Tell(walactor.Load{Group: queue[0], ReplyTo: c.Self()})
+	if u.queue, u.copy, u.waits = queue, nil, 0; len(queue) > 0 {
+		u.places.shardOf(queue[0]).WAL.Tell(walactor.Load{Group: queue[0], ReplyTo: c.Self()})
 	}
 }
 
 // isNamed reports whether the metadata says what becomes of a group on this node.
-func (a *Actor) isNamed(id wal.GroupID) bool {
-	return a.tracked[id] != nil && (!a.mayHaveGoneBack() || a.local(id) != nil || !a.witnessCore(id).IsZero())
+func (u *unknownGroups) isNamed(id wal.GroupID) bool {
+	return u.index.tracked[id] != nil &&
+		(!u.cluster.mayHaveGoneBack() || u.index.local(id) != nil || !u.index.witnessCore(id).IsZero())
 }
 
-func (a *Actor) onUnknownGroupLoaded(c *kit.Context, m walactor.Loaded) {
-	u := &a.unknown
+func (u *unknownGroups) onLoaded(c *kit.Context, m walactor.Loaded) {
 	switch {
 	case len(u.queue) == 0 || u.queue[0] != m.Group || u.copy != nil: // An earlier manager has asked.
 	case m.Err != nil:
-		a.finishUnknownGroup(c, m.Err)
+		u.finish(c, m.Err)
 	default:
 		_, entries := group.Proposals(m.State, 0)
-		u.copy = a.on(a.shardOf(m.Group)).NewStrayCopy(m.Group, m.State.Checkpoint.Machine, entries)
-		a.onCopyStray(c)
+		u.copy = u.places.on(u.places.shardOf(m.Group)).NewStrayCopy(m.Group, m.State.Checkpoint.Machine, entries)
+		u.onCopyStray(c)
 	}
 }
 
-func (a *Actor) onCopyStray(c *kit.Context) {
-	u := &a.unknown
+func (u *unknownGroups) onCopyStray(c *kit.Context) {
 	if u.copy == nil {
 		return
 	}
 	if u.copy.Done() {
-		a.finishUnknownGroup(c, nil)
+		u.finish(c, nil)
 		return
 	}
 	var err error
-	a.guard(func() { err = u.copy.Step() })
+	c.Guard(func() { err = u.copy.Step() })
 	switch {
 	case err == nil:
-		a.timers.Tell(c, copyStray{})
+		u.timers.Tell(c, copyStray{})
 	case errors.Is(err, partitionlog.ErrNotSetAside) && u.waits < maxStrayWaits:
 		u.waits++
-		a.timers.After(c, strayWait, copyStray{})
+		u.timers.After(c, strayWait, copyStray{})
 	default:
-		a.finishUnknownGroup(c, err)
+		u.finish(c, err)
 	}
 }
 
-// finishUnknownGroup removes the first group unless its copy has failed, and goes on with the next.
-func (a *Actor) finishUnknownGroup(c *kit.Context, err error) {
-	u := &a.unknown
+// finish removes the first group unless its copy has failed, and goes on with the next.
+func (u *unknownGroups) finish(c *kit.Context, err error) {
 	if err != nil {
 		c.Log().Error().Err(err).Uint64("group", uint64(u.queue[0])).
 			Msg("cannot save the records of an unknown partition; they stay in the write-ahead log")
 	} else if u.copy.Dir != "" {
 		c.Log().Warn().Str("kept", u.copy.Dir).
 			Msg("saved the records of an unknown partition; remove them once nobody needs them")
-		saved := events.OfNode(events.RecordsSetAside, a.options.NodeID, "has set aside the records of partitions")
+		saved := events.OfNode(events.RecordsSetAside, u.cluster.self, "has set aside the records of partitions")
 		saved.Count = 1
 		c.Publish(saved.Because("the metadata does not know them; its log names the folders"))
 	}
-	if err == nil && !a.isNamed(u.queue[0]) {
-		a.removeGroup(a.shardOf(u.queue[0]), u.queue[0], kit.Address{})
-		a.release(u.queue[0])
+	if err == nil && !u.isNamed(u.queue[0]) {
+		u.places.removeGroup(u.places.shardOf(u.queue[0]), u.queue[0], kit.Address{})
+		u.places.release(u.queue[0])
 	}
-	a.loadUnknownGroup(c, u.queue[1:])
+	u.load(c, u.queue[1:])
 }

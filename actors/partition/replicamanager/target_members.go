@@ -69,65 +69,52 @@ func needsBarrier(
 		(len(m.Learners) > 0 || !sameReplicas(m.Voters, p.Voters()))
 }
 
-// assigned returns the partition of a group and its local replica, which is nil if there is none.
-func (a *Actor) assigned(id wal.GroupID) (image.Partition, *hosted) {
-	replica := a.local(id)
-	if replica == nil {
-		return image.Partition{}, nil
-	}
-	p, found := a.image.TopicByID(replica.TopicID).Partition(replica.Partition)
-	if !found || p.Group != replica.Group || !a.registered() {
-		return image.Partition{}, nil
-	}
-	return p, a.hosting(replica)
-}
-
 // syncGroup takes the next step for a local replica after its assignment, leader or members have changed.
-func (a *Actor) syncGroup(c *kit.Context, p image.Partition, one *hosted) {
+func (rs *reassignments) syncGroup(c *kit.Context, p image.Partition, one *hosted) {
 	if want := targetMembers(p, one.validated); !want.Equal(one.want) {
 		one.want = want
 		one.child.Tell(partition.SetMembers{Want: want})
 	}
 	m := one.replica.Members()
-	if needsBarrier(p, one.replica.Leadership(), m, one.validated) && a.barrier.running[p.Group] != m.Term {
-		if a.barrier.next == nil {
-			a.barrier.next = make(map[wal.GroupID]uint64)
+	if needsBarrier(p, one.replica.Leadership(), m, one.validated) && rs.barrier.running[p.Group] != m.Term {
+		if rs.barrier.next == nil {
+			rs.barrier.next = make(map[wal.GroupID]uint64)
 		}
-		a.barrier.next[p.Group] = m.Term
-		a.maybeStartBarrier(c)
+		rs.barrier.next[p.Group] = m.Term
+		rs.maybeStartBarrier(c)
 	}
-	a.maybeComplete(c, p, one)
-	if a.avoidsLeading(a.options.NodeID) {
-		a.checkLeadership(c, p, one.replica)
+	rs.maybeComplete(c, p, one)
+	if rs.cluster.avoidsLeading(rs.cluster.self) {
+		rs.balancer.check(c, p, one.replica)
 	}
 }
 
-func (a *Actor) maybeStartBarrier(c *kit.Context) {
-	if b := &a.barrier; b.running == nil && b.next != nil {
+func (rs *reassignments) maybeStartBarrier(c *kit.Context) {
+	if b := &rs.barrier; b.running == nil && b.next != nil {
 		b.running, b.next = b.next, nil
-		a.sendBarrier(c)
+		rs.sendBarrier(c)
 	}
 }
 
-func (a *Actor) sendBarrier(c *kit.Context) {
-	a.awaitReply(c, barrierToken)
-	a.submit(c, controller.ReadBarrier(), barrierTimeout, barrierToken)
+func (rs *reassignments) sendBarrier(c *kit.Context) {
+	rs.awaitReply(c, barrierToken)
+	rs.cluster.submit(c, controller.ReadBarrier(), barrierTimeout, barrierToken)
 }
 
 // onReadBarrier lets the leaders that waited change their members. The image arrives before the reply, unless
 // the metadata actor has restarted and the manager has not subscribed again yet.
-func (a *Actor) onReadBarrier(c *kit.Context, m metadata.Submitted) {
-	if m.Err != nil || a.image.Version() < m.Version {
+func (rs *reassignments) onReadBarrier(c *kit.Context, m metadata.Submitted) {
+	if m.Err != nil || rs.cluster.image.Version() < m.Version {
 		c.Log().Debug().Err(m.Err).Msg("cannot confirm that the replica assignments are current; retrying")
-		a.timers.After(c, barrierRetryAfter, retryBarrier{})
+		rs.timers.After(c, barrierRetryAfter, retryBarrier{})
 		return
 	}
-	for id, term := range kit.InOrder(a.barrier.running) {
-		if p, one := a.assigned(id); one != nil {
+	for id, term := range kit.InOrder(rs.barrier.running) {
+		if p, one := rs.actors.assigned(id); one != nil {
 			one.validated = term
-			a.syncGroup(c, p, one)
+			rs.syncGroup(c, p, one)
 		}
 	}
-	a.barrier.running = nil
-	a.maybeStartBarrier(c)
+	rs.barrier.running = nil
+	rs.maybeStartBarrier(c)
 }

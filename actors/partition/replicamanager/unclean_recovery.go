@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -62,23 +63,20 @@ type stateQuery struct {
 	check   *quorumCheck
 }
 
-// recovery holds the quorum-loss checks and state queries in progress. Their numbers are never reused.
+// recovery sends the requests of the quorum-loss checks, and answers those of other nodes. quorumCheck makes
+// the decisions. The numbers of checks, queries and calls are never reused, so a late reply finds nothing.
 type recovery struct {
+	cluster *clusterView
+	index   *groupIndex
+	places  *shardPlaces
+	planner *shardPlanner
+	timers  *resync.Timers
+
 	last         uint64
 	checks       map[uint64]*quorumCheck
 	queries      map[uint64]*stateQuery
 	calls        map[uint64]*quorumCheck // by the token of a call
-	downSince    map[int32]time.Time
-	needOperator map[string]struct{}  // partitions already logged as needing an operator
-	givenUp      map[wal.GroupID]bool // groups whose replicas here an operator has given up with their disk
-}
-
-func newRecovery() recovery {
-	return recovery{
-		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]*quorumCheck{},
-		downSince: map[int32]time.Time{}, needOperator: map[string]struct{}{},
-		givenUp: map[wal.GroupID]bool{},
-	}
+	needOperator map[string]struct{}     // partitions already logged as needing an operator
 }
 
 // recoveryToken is the token bit that marks replies to the requests of this file, from the controller and
@@ -87,123 +85,101 @@ const recoveryToken = 1 << 63
 
 // onCheckRequest starts a check of the partitions of a broker, for a ForceRemove or for the question whether
 // other brokers have all the data of its old disk.
-func (a *Actor) onCheckRequest(c *kit.Context, request kit.Request, broker int32) {
+func (r *recovery) onCheckRequest(c *kit.Context, request kit.Request, broker int32) {
 	switch _, removes := request.(ForceRemove); {
-	case a.image == nil || a.options.Peers == nil:
+	case r.cluster.image == nil || r.cluster.peers == nil:
 		request.Refuse(errNoCluster)
-	case len(a.recovery.checks) >= maxChecks:
+	case len(r.checks) >= maxChecks:
 		request.Refuse(errTooManyChecks)
 	default:
-		partitions, witnessed := heldBy(a.image, broker)
+		partitions, witnessed := heldBy(r.cluster.image, broker)
 		if removes { // Each of two lost brokers may host the witness that the partitions of the other wait for.
 			partitions = append(partitions, witnessed...)
 		}
-		a.startCheck(c, &quorumCheck{partitions: partitions, request: request})
+		r.startCheck(c, &quorumCheck{partitions: partitions, request: request})
 	}
 }
 
-// heldBy returns the partitions that a broker has a replica of, and those of which it has only the witness.
-func heldBy(current *image.Image, broker int32) (held, witnessed []checkedPartition) {
-	for topic := range current.Topics() {
-		for _, p := range topic.Partitions {
-			if _, is := p.ReplicaOn(broker); is {
-				held = append(held, checkedPartition{topic: topic.ID, partition: p})
-			} else if _, is := p.WitnessOn(broker); is {
-				witnessed = append(witnessed, checkedPartition{topic: topic.ID, partition: p})
-			}
-		}
-	}
-	return held, witnessed
-}
-
-// scheduleQuorumCheck starts the checkQuorumLoss timer, unless it is running.
-func (a *Actor) scheduleQuorumCheck(c *kit.Context) {
-	if a.options.Peers != nil && !a.timers.Runs(checkQuorumLoss{}) {
-		a.timers.After(c, quorumCheckDelay, checkQuorumLoss{})
+// scheduleCheck starts the checkQuorumLoss timer, unless it is running.
+func (r *recovery) scheduleCheck(c *kit.Context) {
+	if r.cluster.peers != nil && !r.timers.Runs(checkQuorumLoss{}) {
+		r.timers.After(c, quorumCheckDelay, checkQuorumLoss{})
 	}
 }
 
 // onCheckQuorumLoss starts a check of the partitions whose local replica is stalled after a salvage, and of
 // the leaderless ones that no longer have their initial voters. Only those can have lost a disk, since a new
 // disk changes the replica ids.
-func (a *Actor) onCheckQuorumLoss(c *kit.Context) {
-	if a.image == nil {
+func (r *recovery) onCheckQuorumLoss(c *kit.Context) {
+	if r.cluster.image == nil {
 		return
 	}
-	if len(a.recovery.checks) > 0 {
-		a.scheduleQuorumCheck(c)
+	if len(r.checks) > 0 {
+		r.scheduleCheck(c)
 		return
 	}
 	var partitions []checkedPartition
-	for id, one := range kit.InOrder(a.tracked) {
-		replica := a.local(id)
+	for id, one := range kit.InOrder(r.index.tracked) {
+		replica := r.index.local(id)
 		isStalled := replica != nil && partition.IsStalled(replica) // The other replicas may have a leader.
 		if one.ready && !isStalled {
 			continue
 		}
-		p, found := a.image.TopicByID(one.topic).Partition(one.index)
-		own, here := p.ReplicaOn(a.options.NodeID)
+		p, found := r.cluster.image.TopicByID(one.topic).Partition(one.index)
+		own, here := p.ReplicaOn(r.cluster.self)
 		switch {
 		case !found || !here || p.Group != id:
-		case isStalled && a.matches(replica, p):
+		case isStalled && r.places.matches(replica, p):
 			partitions = append(partitions, checkedPartition{one.topic, p, own})
 		case !hasInitialVoters(p):
 			partitions = append(partitions, checkedPartition{topic: one.topic, partition: p})
 		}
 	}
 	if len(partitions) == 0 {
-		clear(a.recovery.needOperator)
+		clear(r.needOperator)
 		return
 	}
-	a.startCheck(c, &quorumCheck{partitions: partitions})
-}
-
-// hasInitialVoters reports whether a partition has the replicas that it was created with, and never had
-// others.
-func hasInitialVoters(p image.Partition) bool {
-	return p.NextAddition <= 1 && slices.Equal(p.Founders, p.Voters())
+	r.startCheck(c, &quorumCheck{partitions: partitions})
 }
 
 // startCheck requests replica states from all reachable nodes that host the partitions of a check.
-func (a *Actor) startCheck(c *kit.Context, one *quorumCheck) {
-	s := &a.recovery
-	s.last++
-	one.number, one.version = s.last, a.image.Version()
+func (r *recovery) startCheck(c *kit.Context, one *quorumCheck) {
+	r.last++
+	one.number, one.version = r.last, r.cluster.image.Version()
 	// Released below, once all requests are sent.
 	one.states, one.pendingNodes = map[wal.GroupID][]group.ReplicaState{}, 1
-	s.checks[one.number] = one
+	r.checks[one.number] = one
 	for _, node := range one.brokers() {
 		for groups := range slices.Chunk(one.groupsOn(node), maxStateGroups) {
-			a.requestStates(c, one, node, groups)
+			r.requestStates(c, one, node, groups)
 		}
 	}
-	a.recordStates(c, one, nil)
+	r.recordStates(c, one, nil)
 }
 
 // requestStates asks a node for the state of its replicas of some groups, if it can be reached.
-func (a *Actor) requestStates(c *kit.Context, one *quorumCheck, node int32, groups []wal.GroupID) {
+func (r *recovery) requestStates(c *kit.Context, one *quorumCheck, node int32, groups []wal.GroupID) {
 	switch {
-	case node == a.options.NodeID:
+	case node == r.cluster.self:
 		one.pendingNodes++
-		a.queryLocal(c, groups, &stateQuery{check: one})
-	case a.available(node):
+		r.queryLocal(c, groups, &stateQuery{check: one})
+	case r.cluster.available(node):
 		one.pendingNodes++
-		a.recovery.last++
-		token := recoveryToken | a.recovery.last
-		a.recovery.calls[token] = one
-		statesMethod.Send(a.options.Peers, node, groups, c.Self(), token)
+		r.last++
+		token := recoveryToken | r.last
+		r.calls[token] = one
+		statesMethod.Send(r.cluster.peers, node, groups, c.Self(), token)
 	}
 }
 
 // queryLocal requests the states of the local replicas and witnesses of groups.
-func (a *Actor) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) {
-	s := &a.recovery
-	s.last++
-	number := s.last
-	s.queries[number] = g
+func (r *recovery) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) {
+	r.last++
+	number := r.last
+	r.queries[number] = g
 	for _, id := range groups {
-		core := a.witnessCore(id)
-		if replica := a.local(id); replica != nil && replica.Group == id {
+		core := r.index.witnessCore(id)
+		if replica := r.index.local(id); replica != nil && replica.Group == id {
 			core = replica.Core
 		}
 		if !core.IsZero() {
@@ -211,15 +187,15 @@ func (a *Actor) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) 
 			core.Tell(group.DescribeReplica{ReplyTo: c.Self(), Token: number})
 		}
 	}
-	a.timers.After(c, stateTimeout, stateDeadline{number})
+	r.timers.After(c, stateTimeout, stateDeadline{number})
 	if g.pending == 0 {
-		a.finishQuery(c, number)
+		r.finishQuery(c, number)
 	}
 }
 
 // onReplicaState handles the state that a local replica reports.
-func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
-	g := a.recovery.queries[m.Token]
+func (r *recovery) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
+	g := r.queries[m.Token]
 	if g == nil {
 		return // the query has timed out
 	}
@@ -227,20 +203,20 @@ func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
 		g.all = append(g.all, groupState{m.Group, m.State})
 	}
 	if g.pending--; g.pending == 0 {
-		a.finishQuery(c, m.Token)
+		r.finishQuery(c, m.Token)
 	}
 }
 
 // finishQuery delivers the states of the local replicas, once all have responded or the deadline has
 // passed.
-func (a *Actor) finishQuery(c *kit.Context, number uint64) {
-	g := a.recovery.queries[number]
+func (r *recovery) finishQuery(c *kit.Context, number uint64) {
+	g := r.queries[number]
 	if g == nil {
 		return
 	}
-	delete(a.recovery.queries, number)
+	delete(r.queries, number)
 	if g.peer != nil {
-		if a.image == nil || !a.image.Reads(image.SalvageFormat) {
+		if r.cluster.image == nil || !r.cluster.image.Reads(image.SalvageFormat) {
 			for i := range g.all { // An older version would refuse the whole response.
 				g.all[i].replicaState.Bounds = nil
 			}
@@ -248,71 +224,71 @@ func (a *Actor) finishQuery(c *kit.Context, number uint64) {
 		statesMethod.Answer(*g.peer, g.all, nil)
 		return
 	}
-	a.recordStates(c, g.check, g.all)
+	r.recordStates(c, g.check, g.all)
 }
 
 // onStateRequest handles another node's request for the states of local replicas.
-func (a *Actor) onStateRequest(c *kit.Context, m link.Incoming) {
+func (r *recovery) onStateRequest(c *kit.Context, m link.Incoming) {
 	groups, err := statesMethod.Request.Decode(m.Body)
-	if err != nil || len(a.recovery.queries) >= maxChecks {
+	if err != nil || len(r.queries) >= maxChecks {
 		m.Refuse(errors.Join(err, errTooManyChecks))
 		return
 	}
-	a.queryLocal(c, groups, &stateQuery{peer: &m})
+	r.queryLocal(c, groups, &stateQuery{peer: &m})
 }
 
 // onStateResponse handles another node's response, and reports whether the call belonged to a quorum-loss
 // check. If the call failed, perhaps because the node runs an older version, the states of its replicas
 // stay unknown.
-func (a *Actor) onStateResponse(c *kit.Context, m link.Returned) bool {
-	check, is := a.recovery.calls[m.Token]
+func (r *recovery) onStateResponse(c *kit.Context, m link.Returned) bool {
+	check, is := r.calls[m.Token]
 	if !is {
 		return false
 	}
-	delete(a.recovery.calls, m.Token)
+	delete(r.calls, m.Token)
 	all, err := statesMethod.Result(m)
 	if errors.Is(err, errStates) {
 		c.Log().Warn().Err(err).Msg("cannot decode an answer from another node")
 	}
-	a.recordStates(c, check, all)
+	r.recordStates(c, check, all)
 	return true
 }
 
 // recordStates adds one response to a check. After the last response it decides the check, and submits any
 // forced reconfigurations to the controller.
-func (a *Actor) recordStates(c *kit.Context, check *quorumCheck, all []groupState) {
+func (r *recovery) recordStates(c *kit.Context, check *quorumCheck, all []groupState) {
 	if !check.addStates(all) {
 		return
 	}
 	var requests []controller.ForceReconfigure
 	switch m := check.request.(type) {
 	case metadata.CheckDiskReplacement:
-		m.ReplyTo.Tell(check.diskCheckResult(m, a.image, a.available))
+		m.ReplyTo.Tell(check.diskCheckResult(m, r.cluster.image, r.cluster.available))
 	case GiveUpDisk:
-		requests = a.decideGiveUp(check, m.Force)
+		requests = check.decideGiveUp(r.cluster, m.Force, r.planner.admitsGiveUp)
 	case ForceRemove:
-		check.answer.Token, check.answer.Silent = m.Token, a.unavailableFor(c, m.Broker)
-		requests = check.decide(a.image, a.available)
+		check.answer.Token, check.answer.Silent = m.Token, r.cluster.unavailableFor(c.Now(), m.Broker)
+		requests = check.decide(r.cluster.image, r.cluster.available)
 	default:
-		requests = check.decide(a.image, a.available)
+		requests = check.decide(r.cluster.image, r.cluster.available)
 	}
-	a.logNeedOperator(c, check.needOperator)
+	r.logNeedOperator(c, check.needOperator)
 	for _, request := range requests {
-		a.submit(c, request, reconfigureTimeout, recoveryToken|check.number)
+		r.cluster.submit(c, request, reconfigureTimeout, recoveryToken|check.number)
 	}
 	if check.pendingTopics = len(requests); len(requests) == 0 {
-		a.finishCheck(check)
+		r.finishCheck(check)
 	}
 }
 
 // logNeedOperator logs, once for each partition, that recovery may lose records and needs an operator.
-func (a *Actor) logNeedOperator(c *kit.Context, needOperator []BlockedPartition) {
+func (r *recovery) logNeedOperator(c *kit.Context, needOperator []BlockedPartition) {
 	for _, one := range needOperator {
 		name := directoryName(one.Topic, one.Partition)
-		if _, logged := a.recovery.needOperator[name]; logged {
+		if _, logged := r.needOperator[name]; logged {
 			continue
 		}
-		a.recovery.needOperator[name] = struct{}{}
+		r.needOperator[name] = struct{}{}
 		c.Log().Error().Str("topic", one.Topic).Int32("partition", one.Partition).Ints32("nodes", one.For).
 			Msg("partition has lost the disks of most replicas; the rest may lack acknowledged records. To continue " +
 				"with those, remove a node that has a new disk: chronik-server cluster remove-node ID --force")
@@ -320,8 +296,8 @@ func (a *Actor) logNeedOperator(c *kit.Context, needOperator []BlockedPartition)
 }
 
 // onReconfigured handles the controller's reply to a controller.ForceReconfigure.
-func (a *Actor) onReconfigured(c *kit.Context, m metadata.Submitted) {
-	one := a.recovery.checks[m.Token&^recoveryToken]
+func (r *recovery) onReconfigured(c *kit.Context, m metadata.Submitted) {
+	one := r.checks[m.Token&^recoveryToken]
 	if one == nil {
 		return
 	}
@@ -337,12 +313,12 @@ func (a *Actor) onReconfigured(c *kit.Context, m metadata.Submitted) {
 		one.answer.Err = m.Err
 	}
 	if one.pendingTopics--; one.pendingTopics == 0 {
-		a.finishCheck(one)
+		r.finishCheck(one)
 	}
 }
 
-func (a *Actor) finishCheck(check *quorumCheck) {
-	delete(a.recovery.checks, check.number)
+func (r *recovery) finishCheck(check *quorumCheck) {
+	delete(r.checks, check.number)
 	switch m := check.request.(type) {
 	case ForceRemove:
 		m.ReplyTo.Tell(check.answer)
@@ -353,50 +329,16 @@ func (a *Actor) finishCheck(check *quorumCheck) {
 	}
 }
 
-// noteLink records since when a node has been unreachable.
-func (a *Actor) noteLink(c *kit.Context, node int32, up bool) {
-	if up {
-		delete(a.recovery.downSince, node)
-	} else {
-		a.recovery.downSince[node] = c.Now()
-	}
-}
-
-// available reports whether a node runs on its registered data directory. One that is stalled, or that only
-// third nodes reach, is available, so that a recovery waits for it. A node on
-// another directory has lost its disk or has not mounted it, so its replicas are unavailable.
-func (a *Actor) available(node int32) bool {
-	known := a.image.Broker(node)
-	if node == a.options.NodeID || !a.alive(node) || known == nil {
-		return a.routes().Runs(node)
-	}
-	hello, up := a.options.Peers.Hello(node)
-	return !up || hello.Directory == image.TopicID(known.Directory).String()
-}
-
-// unavailableFor returns how long a node is known to have been unavailable, or 0 if it is available.
-func (a *Actor) unavailableFor(c *kit.Context, node int32) time.Duration {
-	if a.available(node) {
-		return 0
-	}
-	since, noted := a.recovery.downSince[node]
-	if !noted { // not seen since this actor started
-		since = c.Now()
-		a.recovery.downSince[node] = since
-	}
-	return max(c.Now().Sub(since), time.Nanosecond)
-}
-
-// stopRecovery fails all requests that wait for a check or a state query, except the one that made the
+// stop fails all requests that wait for a check or a state query, except the one that made the
 // manager panic, which kit has answered.
-func (a *Actor) stopRecovery(failed any) {
-	for _, check := range a.recovery.checks {
+func (r *recovery) stop(failed any) {
+	for _, check := range r.checks {
 		if check.request != nil && check.request != failed {
 			check.request.Refuse(kit.ErrStopped)
 		}
 	}
 	peer, _ := failed.(link.Incoming)
-	for _, g := range a.recovery.queries {
+	for _, g := range r.queries {
 		if m := g.peer; m != nil && !(m.Token == peer.Token && m.ReplyTo.Equal(peer.ReplyTo)) {
 			m.Refuse(kit.ErrStopped)
 		}

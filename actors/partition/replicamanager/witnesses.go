@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -41,9 +42,19 @@ const (
 // checkWitnesses is the timer message that checks for released and failed witnesses.
 type checkWitnesses struct{}
 
-// witnesses is the manager's state about the local witnesses. The witnesses themselves are listed in
+// stopOverdue is the timer message that lets the next check stop a witness again.
+type stopOverdue struct{ group wal.GroupID }
+
+// witnesses starts and stops the local witnesses, as the table above says. They are listed in
 // partition.Table, because they keep running when the manager restarts, though not when the Raft host does.
 type witnesses struct {
+	cluster *clusterView
+	index   *groupIndex
+	places  *shardPlaces
+	planner *shardPlanner
+	actors  *replicaActors
+	timers  *resync.Timers
+
 	begun      map[wal.GroupID]struct{}        // witnesses that the Raft host was asked to start
 	stopping   map[wal.GroupID]stoppingWitness // witnesses that it was asked to stop
 	failed     map[wal.GroupID]witnessFailure
@@ -64,13 +75,6 @@ type witnessFailure struct {
 	due     time.Time // when the witness is to be replaced
 }
 
-func newWitnesses() witnesses {
-	return witnesses{
-		begun: map[wal.GroupID]struct{}{}, stopping: map[wal.GroupID]stoppingWitness{},
-		failed: map[wal.GroupID]witnessFailure{},
-	}
-}
-
 // needsStart reports whether a witness has to be started. A witness that an earlier manager listed in the
 // table is started again, because it may have stopped since, together with the Raft host.
 func (w *witnesses) needsStart(listed *partition.Witness, p image.Partition, wanted image.ReplicaID) bool {
@@ -81,48 +85,42 @@ func (w *witnesses) needsStart(listed *partition.Witness, p image.Partition, wan
 	return !begun && listed.Group == p.Group && listed.ID == wanted
 }
 
-// stopWitnessesOf stops the local witnesses of a deleted topic.
-func (a *Actor) stopWitnessesOf(c *kit.Context, topic image.TopicID) {
+// stopTopic stops the local witnesses of a deleted topic.
+func (w *witnesses) stopTopic(c *kit.Context, topic image.TopicID) {
 	var all map[int32]*partition.Witness
-	a.guard(func() { all = maps.Clone(a.options.Table.Witnesses(topic)) })
+	c.Guard(func() { all = maps.Clone(w.index.table.Witnesses(topic)) })
 	for _, one := range kit.InOrder(all) {
-		a.stopWitness(c, topic, one, true)
-		delete(a.witnesses.failed, one.Group)
+		w.stop(c, topic, one, true)
+		delete(w.failed, one.Group)
 	}
 }
 
-// reconcileWitnesses starts and stops the local witnesses of some partitions to match the image.
-func (a *Actor) reconcileWitnesses(c *kit.Context, topic *image.Topic, partitions ...image.Partition) {
+// reconcile starts and stops the local witnesses of some partitions to match the image.
+func (w *witnesses) reconcile(c *kit.Context, topic *image.Topic, partitions ...image.Partition) {
 	for _, p := range partitions {
-		one := a.witness(topic.ID, p.Index)
-		wanted, is := p.WitnessOn(a.options.NodeID)
+		one := w.index.witness(topic.ID, p.Index)
+		wanted, is := p.WitnessOn(w.cluster.self)
 		switch {
-		case one == nil && !is, !a.registered():
+		case one == nil && !is, !w.cluster.registered():
 		case one != nil && p.Group != one.Group:
-			a.stopWitness(c, topic.ID, one, true)
-			delete(a.witnesses.failed, one.Group)
+			w.stop(c, topic.ID, one, true)
+			delete(w.failed, one.Group)
 		case one != nil && wanted != one.ID:
-			a.stopWitness(c, topic.ID, one, true)
-		case a.witnesses.needsStart(one, p, wanted) && a.names[childName(topic.Name, p.Index)] == nil:
-			a.startWitness(c, topic, p, wanted)
+			w.stop(c, topic.ID, one, true)
+		case w.needsStart(one, p, wanted) && w.actors.names[childName(topic.Name, p.Index)] == nil:
+			w.start(c, topic, p, wanted)
 		}
 	}
 }
 
-// witnessStays reports whether a replica has to wait for a witness of its partition on this node to leave.
-func (a *Actor) witnessStays(topic image.TopicID, p image.Partition) bool {
-	one := a.witness(topic, p.Index)
-	return one != nil && one.Group == p.Group
-}
-
-func (a *Actor) startWitness(c *kit.Context, topic *image.Topic, p image.Partition, id image.ReplicaID) {
-	storage := a.place(topic, p, id)
-	if !a.savePlaces(c) {
+func (w *witnesses) start(c *kit.Context, topic *image.Topic, p image.Partition, id image.ReplicaID) {
+	storage := w.planner.place(topic, p, id)
+	if !w.places.save(c) {
 		return
 	}
 	one := &partition.Witness{Topic: topic.Name, Partition: p.Index, Group: p.Group, ID: id}
-	a.guard(func() { a.options.Table.PutWitness(topic.ID, one) })
-	a.witnesses.begun[p.Group] = struct{}{}
+	c.Guard(func() { w.index.table.PutWitness(topic.ID, one) })
+	w.begun[p.Group] = struct{}{}
 	spec := raftactor.Spec{
 		Group: p.Group, Name: one.Name(), Replica: uint64(id), Term: p.FirstTerm(),
 		Open: group.OpenWitness, Events: byName(c), Storage: partition.StorageOf(storage),
@@ -130,91 +128,83 @@ func (a *Actor) startWitness(c *kit.Context, topic *image.Topic, p image.Partiti
 	if id.Founder() {
 		spec.Voters = raftIDs(p.Founders)
 	}
-	a.options.Raft.Tell(raftactor.Start{Spec: spec, ReplyTo: byName(c)})
+	w.index.raft.Tell(raftactor.Start{Spec: spec, ReplyTo: byName(c)})
 }
 
-// stopWitness stops a local witness, and with forget also removes it from the WAL. A witness has voted, so
+// stop stops a local witness, and with forget also removes it from the WAL. A witness has voted, so
 // forget may be set only if the image no longer lists the witness. A restarted manager repeats the request,
 // since it may have missed the reply.
-func (a *Actor) stopWitness(c *kit.Context, topic image.TopicID, one *partition.Witness, forget bool) {
-	if before, asked := a.witnesses.stopping[one.Group]; asked && (before.forget || !forget) {
+func (w *witnesses) stop(c *kit.Context, topic image.TopicID, one *partition.Witness, forget bool) {
+	if before, asked := w.stopping[one.Group]; asked && (before.forget || !forget) {
 		return
 	}
-	a.witnesses.stopping[one.Group] = stoppingWitness{topic, one.Partition, forget}
-	a.timers.After(c, replyTimeout, stopOverdue{one.Group})
-	a.options.Raft.Tell(raftactor.Stop{
-		Group: one.Group, Storage: partition.StorageOf(a.shardOf(one.Group)), Remove: forget, ReplyTo: byName(c),
-	})
+	w.stopping[one.Group] = stoppingWitness{topic, one.Partition, forget}
+	w.timers.After(c, replyTimeout, stopOverdue{one.Group})
+	storage := partition.StorageOf(w.places.shardOf(one.Group))
+	w.index.raft.Tell(raftactor.Stop{Group: one.Group, Storage: storage, Remove: forget, ReplyTo: byName(c)})
 }
 
-// onWitnessStopped starts whatever waited for a witness to stop, and reports whether m was about a witness.
-func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
-	ended, is := a.witnesses.stopping[m.Group]
-	if !is {
-		return false
-	}
+// onStopped handles the reply to stopWitness, and reports whether the witness has gone.
+func (w *witnesses) onStopped(c *kit.Context, m raftactor.Stopped, ended stoppingWitness) bool {
 	topic := ended.topic
-	delete(a.witnesses.stopping, m.Group)
-	a.timers.Cancel(stopOverdue{m.Group})
+	delete(w.stopping, m.Group)
+	w.timers.Cancel(stopOverdue{m.Group})
 	if m.Err != nil && !errors.Is(m.Err, raftactor.ErrDiskFailed) {
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot remove witness yet; retrying")
-		return true
+		return false
 	}
-	if one := a.witness(topic, ended.index); one != nil && one.Group == m.Group {
-		a.dropWitness(topic, ended.index, one.Group)
+	if one := w.index.witness(topic, ended.index); one != nil && one.Group == m.Group {
+		w.drop(c, topic, ended.index, one.Group)
 	}
 	if ended.forget {
-		a.release(m.Group) // A replica that follows the witness gets a shard of its own.
-	}
-	if a.image != nil {
-		a.followPartitions(c, topic, ended.index)
+		w.places.release(m.Group) // A replica that follows the witness gets a shard of its own.
 	}
 	return true
 }
 
-func (a *Actor) dropWitness(topic image.TopicID, index int32, id wal.GroupID) {
-	delete(a.witnesses.begun, id)
-	a.guard(func() { a.options.Table.DropWitness(topic, index) })
+func (w *witnesses) drop(c *kit.Context, topic image.TopicID, index int32, id wal.GroupID) {
+	delete(w.begun, id)
+	c.Guard(func() { w.index.table.DropWitness(topic, index) })
 }
 
-// onWitnessStarted forgets a witness that could not be started; the next check starts it again. If its group
+// onStarted forgets a witness that could not be started; the next check starts it again. If its group
 // runs already, it is described to find out what runs there.
-func (a *Actor) onWitnessStarted(c *kit.Context, m raftactor.Started) {
-	topic, one := a.witnessOf(m.Group)
+func (w *witnesses) onStarted(c *kit.Context, m raftactor.Started) {
+	topic, one := w.index.witnessOf(m.Group)
 	switch {
 	case m.Err == nil || one == nil:
 	case !errors.Is(m.Err, raftactor.ErrExists):
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot start witness")
-		a.dropWitness(topic, one.Partition, one.Group)
-	case !a.witnesses.describing:
-		a.witnesses.describing = true
-		a.options.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
+		w.drop(c, topic, one.Partition, one.Group)
+	case !w.describing:
+		w.describing = true
+		w.index.raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
 	}
 }
 
-// onWitnessesDescribed checks which replica actually runs in the group of each local witness. It may be a
+// onDescribed checks which replica actually runs in the group of each local witness. It may be a
 // removed replica that a failed manager never deleted, which nothing else would stop. That replica is
 // stopped but left in the WAL, where the witness recognizes it: the description may be stale, and the
 // witness itself may be running by now. The description also reveals witnesses that failed permanently
 // while no manager was running.
-func (a *Actor) onWitnessesDescribed(c *kit.Context, m raftactor.Described) {
-	a.witnesses.describing = false
+func (w *witnesses) onDescribed(c *kit.Context, m raftactor.Described) {
+	w.describing = false
 	for _, status := range m.Groups {
-		topic, one := a.witnessOf(status.Group)
+		topic, one := w.index.witnessOf(status.Group)
 		switch {
 		case one == nil:
 		case status.Replica != uint64(one.ID):
-			a.stopWitness(c, topic, one, false)
+			w.stop(c, topic, one, false)
 		case status.State == raftactor.GivenUp:
-			a.onWitnessOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
+			w.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
 		}
 	}
 }
 
-// onWitnessOffline schedules the replacement of a witness that its restarts do not help.
-func (a *Actor) onWitnessOffline(c *kit.Context, m raftactor.Offline) {
-	_, one := a.witnessOf(m.Group)
-	before := a.witnesses.failed[m.Group]
+// onOffline schedules the replacement of a witness that its restarts do not help.
+func (w *witnesses) onOffline(c *kit.Context, m raftactor.Offline) {
+	_, one := w.index.witnessOf(m.Group)
+	before := w.failed[m.Group]
 	if one == nil || m.Transient || before.replica == one.ID {
 		return
 	}
@@ -224,30 +214,30 @@ func (a *Actor) onWitnessOffline(c *kit.Context, m raftactor.Offline) {
 	if next := before.due.Add(replaceAfter); before.replica != 0 && next.After(due) {
 		due = next
 	}
-	a.witnesses.failed[m.Group] = witnessFailure{one.ID, due}
-	a.scheduleWitnessCheck(c) // if it is not due yet, a periodic check replaces it
+	w.failed[m.Group] = witnessFailure{one.ID, due}
+	w.scheduleCheck(c) // if it is not due yet, a periodic check replaces it
 }
 
-// scheduleWitnessCheck starts the checkWitnesses timer, unless it is running.
-func (a *Actor) scheduleWitnessCheck(c *kit.Context) {
-	if a.options.Peers != nil && !a.timers.Runs(checkWitnesses{}) {
-		a.timers.After(c, witnessCheckDelay, checkWitnesses{})
+// scheduleCheck starts the checkWitnesses timer, unless it is running.
+func (w *witnesses) scheduleCheck(c *kit.Context) {
+	if w.cluster.peers != nil && !w.timers.Runs(checkWitnesses{}) {
+		w.timers.After(c, witnessCheckDelay, checkWitnesses{})
 	}
 }
 
-// onCheckWitnesses reports the witnesses that groups have removed, and local witnesses that have failed.
-func (a *Actor) onCheckWitnesses(c *kit.Context) {
-	if a.image == nil || !controller.WitnessesAllowed(a.image) {
+// check reports the witnesses that groups have removed, and local witnesses that have failed.
+func (w *witnesses) check(c *kit.Context) {
+	if w.cluster.image == nil || !controller.WitnessesAllowed(w.cluster.image) {
 		return
 	}
-	for topic := range a.image.Topics() {
-		a.reconcileWitnesses(c, topic, topic.Partitions...)
+	for topic := range w.cluster.image.Topics() {
+		w.reconcile(c, topic, topic.Partitions...)
 		request := controller.AssignWitnesses{ID: topic.ID, Avoid: controller.NoBroker}
 		for _, p := range topic.Partitions {
-			if left := a.leftWitnesses(p); len(left) > 0 {
+			if left := w.left(p); len(left) > 0 {
 				request.Left = append(request.Left, controller.LeftWitnesses{Partition: p.Index, Replicas: left})
 			}
-			failed, is := a.witnesses.failed[p.Group]
+			failed, is := w.failed[p.Group]
 			if is && failed.replica == p.Witness && !c.Now().Before(failed.due) {
 				request.Left = append(request.Left, controller.LeftWitnesses{
 					Partition: p.Index, Replicas: []image.ReplicaID{failed.replica}, Failed: true,
@@ -255,39 +245,21 @@ func (a *Actor) onCheckWitnesses(c *kit.Context) {
 			}
 		}
 		if len(request.Left) > 0 {
-			a.submit(c, request, assignTimeout, witnessToken)
+			w.cluster.submit(c, request, assignTimeout, witnessToken)
 		}
 	}
 }
 
-// leftWitnesses returns the dismissed witnesses that the local leader has removed from its group.
-func (a *Actor) leftWitnesses(p image.Partition) (left []image.ReplicaID) {
+// left returns the dismissed witnesses that the local leader has removed from its group.
+func (w *witnesses) left(p image.Partition) (left []image.ReplicaID) {
 	if len(p.Dismissed) == 0 {
 		return nil
 	}
-	_, local := a.assigned(p.Group)
+	_, local := w.actors.assigned(p.Group)
 	for _, one := range p.Dismissed {
 		if local != nil && slices.Contains(local.released, one) {
 			left = append(left, one)
 		}
 	}
 	return left
-}
-
-// witnessOf returns the witness of a group on this node, nil if there is none.
-func (a *Actor) witnessOf(id wal.GroupID) (image.TopicID, *partition.Witness) {
-	if at := a.tracked[id]; at != nil {
-		if one := a.witness(at.topic, at.index); one != nil && one.Group == id {
-			return at.topic, one
-		}
-	}
-	return image.TopicID{}, nil
-}
-
-// witnessCore returns the group of a witness on this node, zero if there is none.
-func (a *Actor) witnessCore(id wal.GroupID) kit.Address {
-	if _, one := a.witnessOf(id); one != nil {
-		return a.options.Raft.Child("group-" + one.Name())
-	}
-	return kit.Address{}
 }
