@@ -135,9 +135,9 @@ func Spec(options Options) kit.Spec {
 	}
 	var cleaning kit.Spec
 	if options.Cleaner != nil {
-		one := *options.Cleaner
-		one.Table, one.EraseAfter = options.Table, options.EraseAfter
-		cleaning = cleaner.Spec(one)
+		compaction := *options.Cleaner
+		compaction.Table, compaction.EraseAfter = options.Table, options.EraseAfter
+		cleaning = cleaner.Spec(compaction)
 	}
 	return kit.Spec{
 		New:  func() kit.Actor { return &Actor{options: options, cleaner: cleaning, cleaning: cleanerRestarts} },
@@ -189,7 +189,7 @@ func (a *Actor) connect(c *kit.Context) {
 	}
 	a.witnesses = witnesses{
 		cluster: cluster, index: index, places: places, planner: planner, actors: actors, timers: timers,
-		begun: map[wal.GroupID]struct{}{}, stopping: map[wal.GroupID]stoppingWitness{},
+		begun: map[wal.GroupID]bool{}, stopping: map[wal.GroupID]stoppingWitness{},
 		failed: map[wal.GroupID]witnessFailure{},
 	}
 	a.reassignments = reassignments{
@@ -201,7 +201,6 @@ func (a *Actor) connect(c *kit.Context) {
 		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]*quorumCheck{},
 		needOperator: map[string]struct{}{},
 	}
-	a.retention = retention{index: index}
 }
 
 // Receive implements kit.Actor.
@@ -238,7 +237,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case sweepFolders:
 		a.strays.sweep(c, a.options.FindKeptFolders)
 	case sweep:
-		a.retention.sweep(c, a.options.ProducerExpiration())
+		a.retention.sweep(c, &a.index, a.options.ProducerExpiration())
 	case group.Proposed:
 		if m.Token&confirmToken != 0 {
 			a.reassignments.onConfirmed(c, m)
@@ -355,4 +354,13 @@ func (a *Actor) onStopping(c *kit.Context) {
 	a.tracker.waiters.stop(c.Failed())
 	a.transfers.stop(c.Failed())
 	a.recovery.stop(c.Failed())
+}
+
+// isSame reports whether message is a request that waits. The request must be comparable, or a link.Incoming.
+func isSame(request kit.Request, message any) bool {
+	if call, is := request.(link.Incoming); is {
+		other, is := message.(link.Incoming)
+		return is && call.Token == other.Token && call.ReplyTo.Equal(other.ReplyTo)
+	}
+	return request == message
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/bytereader"
@@ -65,23 +66,12 @@ func (a *announcement) encode() []byte {
 }
 
 func (c *leadershipChange) append(b []byte) []byte {
-	b = binary.AppendUvarint(b, uint64(c.group))
-	b = binary.AppendUvarint(b, uint64(uint32(c.epoch)))
+	b = appendUvarints(b, uint64(c.group), uint64(uint32(c.epoch)))
 	if !c.leads {
 		return append(b, 0)
 	}
-	b = append(b, flagLeads)
-	b = appendBrokers(b, c.inSync)
-	return appendBrokers(b, c.learns)
-}
-
-func appendBrokers(b []byte, brokers []int32) []byte {
-	brokers = brokers[:min(len(brokers), maxMembers)]
-	b = binary.AppendUvarint(b, uint64(len(brokers)))
-	for _, broker := range brokers {
-		b = binary.AppendUvarint(b, uint64(uint32(broker)))
-	}
-	return b
+	b = appendList(append(b, flagLeads), c.inSync[:min(len(c.inSync), maxMembers)])
+	return appendList(b, c.learns[:min(len(c.learns), maxMembers)])
 }
 
 // decodeAnnouncement parses an announcement. It allocates memory only in proportion to len(data), and
@@ -114,25 +104,22 @@ func (d *decoder) change() leadershipChange {
 	case 0:
 	case flagLeads:
 		c.leads = true
-		c.inSync, c.learns = d.brokers(), d.brokers()
+		c.inSync, c.learns = ascending[int32](d, math.MaxInt32), ascending[int32](d, math.MaxInt32)
 	default:
 		d.Fail()
 	}
 	return c
 }
 
-// brokers reads ids in ascending order.
-func (d *decoder) brokers() []int32 {
+// ascending reads at most maxMembers ids up to limit, in ascending order. It returns nil for an empty list.
+func ascending[T int32 | uint64](d *decoder, limit uint64) (ids []T) {
 	count := d.CountUpTo(maxMembers, 1)
-	if count == 0 {
-		return nil
+	ids = slices.Grow(ids, count)
+	for i := range count {
+		ids = append(ids, T(d.UvarintUpTo(limit)))
+		d.FailIf(i > 0 && ids[i] <= ids[i-1])
 	}
-	brokers := make([]int32, count)
-	for i := range brokers {
-		brokers[i] = int32(d.UvarintUpTo(math.MaxInt32))
-		d.FailIf(i > 0 && brokers[i] <= brokers[i-1])
-	}
-	return brokers
+	return ids
 }
 
 // leadership converts a change that node from has announced to a partition.Leadership.

@@ -3,9 +3,7 @@ package replicamanager
 import (
 	"slices"
 
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // maxLeaderWaiters limits the requests that wait for leaders. Further ones are answered at once with the
@@ -14,10 +12,8 @@ const maxLeaderWaiters = 10_000
 
 // leaderWaiter is one AwaitLeaders request, with the topics that still lack a leader.
 type leaderWaiter struct {
+	AwaitLeaders
 	missing map[image.TopicID]struct{}
-	last    wal.GroupID // an image that knows this group has, or had, all the topics
-	replyTo kit.Address
-	token   uint64
 }
 
 // leaderWaiters holds the AwaitLeaders requests that have not been answered. It is independent of the
@@ -35,8 +31,9 @@ func (a *leaderWaiters) topicAdded(id image.TopicID, unready int) {
 	if a.unready == nil {
 		a.unready = make(map[image.TopicID]int)
 	}
-	a.unready[id] += unready
-	a.settle(id)
+	if a.unready[id] += unready; a.unready[id] == 0 {
+		a.settled(id)
+	}
 }
 
 // topicRemoved forgets a topic, so that no request waits for it any more.
@@ -50,12 +47,11 @@ func (a *leaderWaiters) led(id image.TopicID, wasReady, ready bool) {
 	if _, known := a.unready[id]; !known || wasReady == ready {
 		return
 	}
-	if ready {
-		a.unready[id]--
-	} else {
+	if !ready {
 		a.unready[id]++
+	} else if a.unready[id]--; a.unready[id] == 0 {
+		a.settled(id)
 	}
-	a.settle(id)
 }
 
 // any reports whether some partition has no ready leader.
@@ -70,61 +66,48 @@ func (a *leaderWaiters) any() bool {
 
 // add registers a request, or answers it at once if all its topics have leaders.
 func (a *leaderWaiters) add(m AwaitLeaders) {
-	one := &leaderWaiter{
-		missing: make(map[image.TopicID]struct{}, len(m.Topics)), last: m.Last, replyTo: m.ReplyTo, token: m.Token,
-	}
+	waiter := &leaderWaiter{m, make(map[image.TopicID]struct{}, len(m.Topics))}
 	for _, id := range m.Topics {
 		if count, known := a.unready[id]; !known || count > 0 {
-			one.missing[id] = struct{}{}
+			waiter.missing[id] = struct{}{}
 		}
 	}
-	if len(one.missing) == 0 || len(a.list) >= maxLeaderWaiters {
+	if len(waiter.missing) == 0 || len(a.list) >= maxLeaderWaiters {
 		m.ReplyTo.Tell(LeadersReady{Token: m.Token})
 		return
 	}
-	a.list = append(a.list, one)
+	a.list = append(a.list, waiter)
 }
 
 // seen stops waiting for topics that image i shows to have been deleted. It is called after a full
 // reconciliation, when no event will report those deletions.
 func (a *leaderWaiters) seen(i *image.Image) {
-	var gone []image.TopicID
-	for _, one := range a.list {
-		for id := range one.missing {
-			if one.last < i.NextGroup() && i.TopicByID(id) == nil {
-				gone = append(gone, id)
+	for _, waiter := range slices.Clone(a.list) {
+		for id := range waiter.missing {
+			if waiter.Last < i.NextGroup() && i.TopicByID(id) == nil {
+				a.settled(id)
 			}
 		}
-	}
-	for _, id := range gone {
-		a.settled(id)
 	}
 }
 
 // stop answers all waiting requests, except the one that made the manager panic, which kit has answered.
 func (a *leaderWaiters) stop(failed any) {
 	failedRequest, _ := failed.(AwaitLeaders)
-	for _, one := range a.list {
-		if one.token != failedRequest.Token || !one.replyTo.Equal(failedRequest.ReplyTo) {
-			one.replyTo.Tell(LeadersReady{Token: one.token})
+	for _, waiter := range a.list {
+		if waiter.Token != failedRequest.Token || !waiter.ReplyTo.Equal(failedRequest.ReplyTo) {
+			waiter.ReplyTo.Tell(LeadersReady{Token: waiter.Token})
 		}
 	}
 	a.list = nil
 }
 
-// settle takes a topic off the waiting requests if all its partitions have leaders, and answers the
-// requests that wait for nothing else.
-func (a *leaderWaiters) settle(id image.TopicID) {
-	if count, known := a.unready[id]; known && count == 0 {
-		a.settled(id)
-	}
-}
-
+// settled takes a topic off the waiting requests, and answers those that wait for nothing else.
 func (a *leaderWaiters) settled(id image.TopicID) {
-	a.list = slices.DeleteFunc(a.list, func(one *leaderWaiter) bool {
-		if delete(one.missing, id); len(one.missing) == 0 {
-			one.replyTo.Tell(LeadersReady{Token: one.token})
+	a.list = slices.DeleteFunc(a.list, func(waiter *leaderWaiter) bool {
+		if delete(waiter.missing, id); len(waiter.missing) == 0 {
+			waiter.ReplyTo.Tell(LeadersReady{Token: waiter.Token})
 		}
-		return len(one.missing) == 0
+		return len(waiter.missing) == 0
 	})
 }

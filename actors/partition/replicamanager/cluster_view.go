@@ -98,8 +98,8 @@ func (v *clusterView) noteLink(now time.Time, node int32, up bool) {
 }
 
 // available reports whether a node runs on its registered data directory. One that is stalled, or that only
-// third nodes reach, is available, so that a recovery waits for it. A node on
-// another directory has lost its disk or has not mounted it, so its replicas are unavailable.
+// third nodes reach, is available, so that a recovery waits for it. A node on another directory has lost its
+// disk or has not mounted it, so its replicas are unavailable.
 func (v *clusterView) available(node int32) bool {
 	known := v.image.Broker(node)
 	if node == v.self || !v.alive(node) || known == nil {
@@ -114,10 +114,8 @@ func (v *clusterView) unavailableFor(now time.Time, node int32) time.Duration {
 	if v.available(node) {
 		return 0
 	}
-	since, noted := v.downSince[node]
-	if !noted { // not seen since this actor started
-		since = now
-		v.downSince[node] = since
+	if _, noted := v.downSince[node]; !noted { // not seen since this actor started
+		v.downSince[node] = now
 	}
-	return max(now.Sub(since), time.Nanosecond)
+	return max(now.Sub(v.downSince[node]), time.Nanosecond)
 }

@@ -85,7 +85,7 @@ func (r *recovery) renewFailedShards(c *kit.Context) {
 // decideGiveUp is decide for a GiveUpDisk. accept has the last word on each replica that could be given up.
 func (i *quorumCheck) decideGiveUp(
 	cluster *clusterView, force bool, accept func(topic image.TopicID, p image.Partition, newGroup bool) bool,
-) (requests []controller.ForceReconfigure) {
+) {
 	for _, checked := range i.partitions {
 		topic := cluster.image.TopicByID(checked.topic)
 		p, found := topic.Partition(checked.partition.Index)
@@ -104,10 +104,9 @@ func (i *quorumCheck) decideGiveUp(
 		case plan.GivenUp == 0, plan.NewGroup && i.keepsGroups:
 			i.answer.Waiting = append(i.answer.Waiting, blocked)
 		case accept(topic.ID, p, plan.NewGroup):
-			requests = i.addChange(requests, checked.topic, plan.Reconfiguration)
+			i.addChange(checked.topic, plan.Reconfiguration)
 		default:
 			i.noRoom = append(i.noRoom, blocked)
 		}
 	}
-	return requests
 }

@@ -32,8 +32,8 @@ func (x *groupIndex) witness(topic image.TopicID, index int32) (witness *partiti
 // witnessOf returns the witness of a group on this node, nil if there is none.
 func (x *groupIndex) witnessOf(id wal.GroupID) (image.TopicID, *partition.Witness) {
 	if at := x.tracked[id]; at != nil {
-		if one := x.witness(at.topic, at.index); one != nil && one.Group == id {
-			return at.topic, one
+		if witness := x.witness(at.topic, at.index); witness != nil && witness.Group == id {
+			return at.topic, witness
 		}
 	}
 	return image.TopicID{}, nil
@@ -41,16 +41,16 @@ func (x *groupIndex) witnessOf(id wal.GroupID) (image.TopicID, *partition.Witnes
 
 // witnessCore returns the group of a witness on this node, zero if there is none.
 func (x *groupIndex) witnessCore(id wal.GroupID) kit.Address {
-	if _, one := x.witnessOf(id); one != nil {
-		return x.raft.Child("group-" + one.Name())
+	if _, witness := x.witnessOf(id); witness != nil {
+		return x.raft.Child("group-" + witness.Name())
 	}
 	return kit.Address{}
 }
 
 // local returns the replica of a group on this node, nil if there is none.
 func (x *groupIndex) local(id wal.GroupID) *partition.Replica {
-	if one := x.tracked[id]; one != nil {
-		return x.table.LookupID(one.topic, one.index)
+	if at := x.tracked[id]; at != nil {
+		return x.table.LookupID(at.topic, at.index)
 	}
 	return nil
 }
@@ -64,10 +64,4 @@ func (x *groupIndex) eachReplica(yield func(*partition.Replica) bool) {
 			}
 		}
 	}
-}
-
-// witnessStays reports whether a replica has to wait for a witness of its partition on this node to leave.
-func (x *groupIndex) witnessStays(topic image.TopicID, p image.Partition) bool {
-	one := x.witness(topic, p.Index)
-	return one != nil && one.Group == p.Group
 }

@@ -3,21 +3,13 @@ package replicamanager
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 )
-
-// host creates and deletes the local replicas of a topic to match the image.
-func (a *Actor) host(c *kit.Context, topic *image.Topic) {
-	a.witnesses.reconcile(c, topic, topic.Partitions...)
-	gone := a.updateTable(c, topic, topic.Partitions)
-	a.configure(c, topic)
-	a.tracker.trackTopic(c, topic)
-	a.updateActors(c, topic.ID, topic.Partitions, gone)
-}
 
 // updateTable publishes the local replicas of some partitions, and returns the replicas that it has dropped.
 // Replicas that are already in the table keep their handle, since connections and a running group use it. If
@@ -50,7 +42,9 @@ func (a *Actor) updateTable(
 		} else if old != nil {
 			gone = append(gone, old)
 		}
-		if id, here := p.ReplicaOn(a.options.NodeID); here && !a.index.witnessStays(topic.ID, p) {
+		id, here := p.ReplicaOn(a.options.NodeID)
+		// The replica waits until a witness of its group has left this node.
+		if witness := a.index.witness(topic.ID, p.Index); here && (witness == nil || witness.Group != p.Group) {
 			fresh := a.newReplica(c, topic, p, id, config)
 			fresh.Reopens = old != nil && old.Log() != nil && fresh.Succeeds(old)
 			next.Replicas[p.Index], added = fresh, true
@@ -112,16 +106,16 @@ func byName(c *kit.Context) kit.Address {
 
 // ensureHosted starts the actor of a replica if necessary, and sends the Raft group its target membership.
 func (a *Actor) ensureHosted(c *kit.Context, p image.Partition, replica *partition.Replica) {
-	one := a.actors.hosting(replica)
-	if one == nil && a.holdsBack(replica) {
-		return
-	}
-	if one == nil {
+	local := a.actors.hosting(replica)
+	if local == nil {
+		if a.holdsBack(replica) {
+			return
+		}
 		a.leftovers.handOver(replica)
-		one = &hosted{replica: replica, want: targetMembers(p, 0), restarts: partitionRestarts}
-		a.actors.start(c, one)
+		local = &hosted{replica: replica, want: targetMembers(p, 0), restarts: partitionRestarts}
+		a.actors.start(c, local)
 	}
-	a.reassignments.syncGroup(c, p, one)
+	a.reassignments.syncGroup(c, p, local)
 }
 
 // remove deletes the replicas of a topic that is gone and takes it out of the tables at once.
@@ -153,7 +147,7 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 		a.requests.pins.set(false, replica.Name())
 	}
 	if a.actors.dismiss(c, replica, keepLog) {
-		a.tracker.withdraw(c, replica)
+		a.tracker.withdraw(c, replica.Group, a.options.NodeID)
 	}
 }
 
@@ -171,10 +165,13 @@ func (a *Actor) configure(c *kit.Context, topic *image.Topic) {
 	}
 }
 
+// onChildFailed gives up the move of a mover at once, since that may hang, and so not terminate.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	a.onMoverFailed(c, m.Who.Name())
-	if child := a.actors.names[m.Who.Name()]; child != nil {
-		child.failed = true
+	name, isMover := strings.CutPrefix(m.Who.Name(), moverPrefix)
+	if w := a.leftovers.workers[name]; isMover && w != nil && w.move != nil {
+		a.failMove(c, w.move, errMoverFailed)
+	} else if local := a.actors.names[m.Who.Name()]; local != nil {
+		local.failed = true
 	}
 }
 
@@ -218,14 +215,14 @@ func (a *Actor) onDeleted(c *kit.Context, m partition.Deleted) {
 // or expands the ISR, this is where the new ISR enters the table of leaders and is queued for announcement
 // to the other nodes. The controller takes no part.
 func (a *Actor) onLed(c *kit.Context, m partition.Led) {
-	one := a.actors.hosting(m.Replica)
-	if one == nil || one.state != serving {
+	local := a.actors.hosting(m.Replica)
+	if local == nil || local.state != serving {
 		return
 	}
-	one.leadership, one.members = m.Replica.Leadership(), m.Replica.Members()
-	a.tracker.learn(c, m.Replica.Group, one.leadership, a.options.NodeID)
-	if p, current := a.actors.assigned(m.Replica.Group); current == one {
-		a.reassignments.syncGroup(c, p, one)
+	local.leadership, local.members = m.Replica.Leadership(), m.Replica.Members()
+	a.tracker.learn(c, m.Replica.Group, local.leadership, a.options.NodeID)
+	if p, current := a.actors.assigned(m.Replica.Group); current == local {
+		a.reassignments.syncGroup(c, p, local)
 	}
 }
 
@@ -235,5 +232,25 @@ func (a *Actor) onGroupStopped(c *kit.Context, m raftactor.Stopped) {
 		a.strays.onForgotten(c, m)
 	} else if a.witnesses.onStopped(c, m, ended) {
 		a.followPartitions(c, ended.topic, ended.index)
+	}
+}
+
+// nameCleaner is the child that compacts logs; no replica bears such a name.
+const nameCleaner = "cleaner"
+
+// cleanerRestarts is the restart backoff of the log cleaner. It has no limit, because compacted logs only
+// grow without a cleaner. A cleaner that keeps failing does so on the same log, so the backoff quickly
+// rises to the longest delay that compaction can tolerate.
+var cleanerRestarts = kit.Restarts{
+	Limit: kit.NoLimit, Within: time.Minute, Min: 50 * time.Millisecond, Max: 10 * time.Second,
+}
+
+// clean is the timer message that restarts the cleaner after its backoff.
+type clean struct{}
+
+// spawnCleaner starts the log cleaner, if compaction is enabled on this node.
+func (a *Actor) spawnCleaner(c *kit.Context) {
+	if a.options.Cleaner != nil {
+		c.Spawn(nameCleaner, a.cleaner)
 	}
 }

@@ -64,39 +64,29 @@ func (lb *leaderBalancer) check(c *kit.Context, p image.Partition, replica *part
 	if _, found := lb.betterLeader(p, replica); !found {
 		return
 	}
-	one := lb.actors.hosting(replica)
-	if one == nil || one.queued {
-		return
+	if local := lb.actors.hosting(replica); local != nil && !local.queued {
+		if len(lb.queue) == 0 {
+			lb.timers.After(c, transferInterval, transferQueued{})
+		}
+		local.queued, lb.queue = true, append(lb.queue, p.Group)
 	}
-	if len(lb.queue) == 0 {
-		lb.timers.After(c, transferInterval, transferQueued{})
-	}
-	one.queued, lb.queue = true, append(lb.queue, p.Group)
 }
 
 // onTransferQueued starts the next transfers, as far as they are still wanted.
 func (lb *leaderBalancer) onTransferQueued(c *kit.Context) {
 	count := min(len(lb.queue), maxBalanceTransfers)
 	for _, id := range lb.queue[:count] {
-		p, one := lb.actors.assigned(id)
-		if one == nil {
+		p, local := lb.actors.assigned(id)
+		if local == nil {
 			continue
 		}
-		one.queued = false
-		if to, found := lb.betterLeader(p, one.replica); found {
-			one.replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self()})
+		local.queued = false
+		if to, found := lb.betterLeader(p, local.replica); found {
+			local.replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self()})
 		}
 	}
 	if lb.queue = lb.queue[count:]; len(lb.queue) > 0 {
 		lb.timers.After(c, transferInterval, transferQueued{})
-	}
-}
-
-// onTransferFailed tries again if this node is in maintenance. Otherwise the periodic check does, because
-// writes wait during each attempt.
-func (lb *leaderBalancer) onTransferFailed(c *kit.Context, id wal.GroupID) {
-	if p, one := lb.actors.assigned(id); one != nil && lb.cluster.avoidsLeading(lb.cluster.self) {
-		lb.check(c, p, one.replica)
 	}
 }
 

@@ -58,6 +58,9 @@ func (v *clusterView) troubleOf(node int32) string {
 func (v *clusterView) isrEvents(
 	topic *image.Topic, tracked *trackedPartition, before, next *partition.Leadership,
 ) (all []events.Event) {
+	if next.InSync == nil {
+		return nil
+	}
 	add := func(e events.Event) {
 		e.Topics, e.Count, e.Key = []string{topic.Name}, 1, fmt.Sprint(e.Nodes[0])
 		all = append(all, e)

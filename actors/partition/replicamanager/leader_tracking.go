@@ -71,15 +71,14 @@ func (lt *leaderTracker) trackTopic(c *kit.Context, topic *image.Topic) {
 			}
 			lt.forget(c, old.Group)
 		}
-		one := &trackedPartition{
-			topic: topic.ID, index: p.Index, ready: lt.cluster.served(lt.index.leaders.Of(p.Group)), leader: leader,
-		}
-		lt.index.tracked[p.Group] = one
-		if !one.ready {
+		l := lt.index.leaders.Of(p.Group)
+		tracked := &trackedPartition{topic: topic.ID, index: p.Index, ready: lt.cluster.served(l), leader: leader}
+		lt.index.tracked[p.Group] = tracked
+		if !tracked.ready {
 			unready++
 		}
-		if known := lt.index.leaders.Of(p.Group); known.Node != partition.NoLeader {
-			lt.tellMoved(c, p.Group, known)
+		if l.Node != partition.NoLeader {
+			lt.tellMoved(c, tracked, l)
 		}
 	}
 	lt.waiters.topicAdded(topic.ID, unready)
@@ -129,12 +128,10 @@ func (lt *leaderTracker) sweep(c *kit.Context) {
 	}
 }
 
-// withdraw records that this node no longer leads the partition of a replica that is being
-// deleted.
-func (lt *leaderTracker) withdraw(c *kit.Context, replica *partition.Replica) {
-	if l := lt.index.leaders.Of(replica.Group); l.Node == lt.cluster.self {
-		none := &partition.Leadership{Node: partition.NoLeader, Epoch: l.Epoch}
-		lt.learn(c, replica.Group, none, lt.cluster.self)
+// withdraw records that a node no longer leads a group, if the table says that it does.
+func (lt *leaderTracker) withdraw(c *kit.Context, id wal.GroupID, node int32) {
+	if l := lt.index.leaders.Of(id); l.Node == node {
+		lt.learn(c, id, &partition.Leadership{Node: partition.NoLeader, Epoch: l.Epoch}, node)
 	}
 }
 
@@ -147,57 +144,47 @@ func (lt *leaderTracker) learn(c *kit.Context, id wal.GroupID, next *partition.L
 	if !changed {
 		return
 	}
-	lt.recount(c, id, next)
-	if tracked := lt.index.tracked[id]; tracked != nil && next.InSync != nil {
+	delay := announceAfter
+	if tracked := lt.index.tracked[id]; tracked != nil {
+		lt.recount(c, tracked, next)
 		for _, event := range lt.cluster.isrEvents(lt.index.followed[tracked.topic], tracked, before, next) {
 			c.Publish(event)
 		}
-	}
-	if next.Node != before.Node || next.Epoch != before.Epoch || next.Ready != before.Ready {
-		lt.tellMoved(c, id, next)
+		if next.Node != before.Node || next.Epoch != before.Epoch || next.Ready != before.Ready {
+			lt.tellMoved(c, tracked, next)
+		}
+		if lt.waiters.unready[tracked.topic] >= manyLeaderless {
+			delay = announceManyAfter
+		}
 	}
 	mine := next.Node == lt.cluster.self || next.Node == partition.NoLeader && before.Node == lt.cluster.self
 	if mine && lt.cluster.peers != nil && lt.announcer.add(id) {
-		lt.timers.After(c, lt.announceDelay(id), announce{})
+		lt.timers.After(c, delay, announce{})
 	}
-}
-
-// announceDelay returns how long a batch that begins with a change of this group stays open.
-func (lt *leaderTracker) announceDelay(id wal.GroupID) time.Duration {
-	if one := lt.index.tracked[id]; one != nil && lt.waiters.unready[one.topic] >= manyLeaderless {
-		return announceManyAfter
-	}
-	return announceAfter
 }
 
 // tellMoved publishes the current leader of a partition.
-func (lt *leaderTracker) tellMoved(c *kit.Context, id wal.GroupID, l *partition.Leadership) {
-	one := lt.index.tracked[id]
-	if one == nil || lt.moved.IsZero() {
+func (lt *leaderTracker) tellMoved(c *kit.Context, tracked *trackedPartition, l *partition.Leadership) {
+	if lt.moved.IsZero() {
 		return
 	}
-	changed := l.Ready && one.leader != partition.NoLeader && one.leader != l.Node
-	from := one.leader
+	changed := l.Ready && tracked.leader != partition.NoLeader && tracked.leader != l.Node
+	from := tracked.leader
 	if l.Ready {
-		one.leader = l.Node
+		tracked.leader = l.Node
 	}
-	topic := lt.index.followed[one.topic]
+	topic := lt.index.followed[tracked.topic]
 	if changed && from != lt.cluster.self && c.Now().Sub(lt.cluster.linked[l.Node]).Abs() >= catchUpTime {
-		c.Publish(lt.cluster.leaderChangeEvent(topic, one.index, from, l.Node))
+		c.Publish(lt.cluster.leaderChangeEvent(topic, tracked.index, from, l.Node))
 	}
-	lt.moved.Tell(Moved{Topic: topic.Name, Partition: one.index, Leadership: l, Changed: changed})
+	lt.moved.Tell(Moved{Topic: topic.Name, Partition: tracked.index, Leadership: l, Changed: changed})
 }
 
 // recount updates the waiting requests when a partition gets or loses its leader.
-func (lt *leaderTracker) recount(c *kit.Context, id wal.GroupID, l *partition.Leadership) {
-	one := lt.index.tracked[id]
-	if one == nil {
-		return
-	}
-	was := one.ready
-	one.ready = lt.cluster.served(l)
-	lt.waiters.led(one.topic, was, one.ready)
-	if !one.ready {
+func (lt *leaderTracker) recount(c *kit.Context, tracked *trackedPartition, l *partition.Leadership) {
+	ready := lt.cluster.served(l)
+	lt.waiters.led(tracked.topic, tracked.ready, ready)
+	if tracked.ready = ready; !ready {
 		lt.scheduleRefresh(c)
 	}
 }
@@ -265,11 +252,12 @@ func (lt *leaderTracker) refresh() bool {
 	return true
 }
 
-// recountLed updates the readiness of the partitions that a node leads, after its link went down or came
-// up.
+// recountLed updates the readiness of the partitions that a node leads, after a change of its link.
 func (lt *leaderTracker) recountLed(c *kit.Context, node int32) {
 	for _, id := range lt.index.ledBy(node) {
-		lt.recount(c, id, lt.index.leaders.Of(id))
+		if tracked := lt.index.tracked[id]; tracked != nil {
+			lt.recount(c, tracked, lt.index.leaders.Of(id))
+		}
 	}
 }
 
@@ -282,16 +270,14 @@ func (lt *leaderTracker) onNoticed(c *kit.Context, m link.Noticed, neighbour int
 		return
 	}
 	listed := lt.announcer.receive(m.From, neighbour, received)
-	for i := range received.changes {
-		lt.learn(c, received.changes[i].group, received.changes[i].leadership(m.From), m.From)
+	for _, change := range received.changes {
+		lt.learn(c, change.group, change.leadership(m.From), m.From)
 	}
-	if listed == nil {
-		return
-	}
-	for _, id := range lt.index.ledBy(m.From) {
-		if _, told := listed[id]; !told {
-			epoch := lt.index.leaders.Of(id).Epoch
-			lt.learn(c, id, &partition.Leadership{Node: partition.NoLeader, Epoch: epoch}, m.From)
+	if listed != nil {
+		for _, id := range lt.index.ledBy(m.From) {
+			if _, told := listed[id]; !told {
+				lt.withdraw(c, id, m.From)
+			}
 		}
 	}
 }

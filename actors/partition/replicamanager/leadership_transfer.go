@@ -23,9 +23,7 @@ var errTooMany = errors.New("too many leadership transfers are in progress")
 // pass through the manager: see "Controlled shutdown" in the package comment.
 type pendingTransfer struct {
 	group   wal.GroupID
-	replyTo kit.Address
-	token   uint64
-	peer    bool // the request came from another node
+	request kit.Request // a TransferLeadership, or the link.Incoming of another node
 }
 
 // pendingTransfers holds the unanswered leadership transfers by token. Each is answered once, by the group
@@ -37,60 +35,49 @@ type pendingTransfers struct {
 
 // add registers a transfer and returns the token to forward it with. At maxTransfers, it refuses the transfer
 // and returns false.
-func (q *pendingTransfers) add(one pendingTransfer) (uint64, bool) {
+func (q *pendingTransfers) add(pending pendingTransfer) (uint64, bool) {
 	if len(q.open) >= maxTransfers {
-		one.answer(errTooMany)
+		pending.answer(errTooMany)
 		return 0, false
 	}
 	if q.open == nil {
 		q.open = make(map[uint64]pendingTransfer)
 	}
 	q.last++
-	q.open[q.last] = one
+	q.open[q.last] = pending
 	return q.last, true
 }
 
 // answer relays the result of a transfer to its caller. It ignores an unknown token.
 func (q *pendingTransfers) answer(token uint64, err error) {
-	if one, open := q.open[token]; open {
+	if pending, open := q.open[token]; open {
 		delete(q.open, token)
-		one.answer(err)
+		pending.answer(err)
 	}
 }
 
 // stop fails all pending transfers, except the one that made the manager panic, which kit has answered.
 func (q *pendingTransfers) stop(failed any) {
-	for _, one := range q.open {
-		if !one.isOf(failed) {
-			one.answer(fmt.Errorf("transfer leadership of group %d: %w", one.group, kit.ErrStopped))
+	for _, pending := range q.open {
+		if !isSame(pending.request, failed) {
+			pending.answer(fmt.Errorf("transfer leadership of group %d: %w", pending.group, kit.ErrStopped))
 		}
 	}
 	q.open = nil
 }
 
-// isOf reports whether message is the request that started this transfer.
-func (q *pendingTransfer) isOf(message any) bool {
-	switch m := message.(type) {
-	case TransferLeadership:
-		return !q.peer && m.Token == q.token && m.ReplyTo.Equal(q.replyTo)
-	case link.Incoming:
-		return q.peer && m.Token == q.token && m.ReplyTo.Equal(q.replyTo)
-	}
-	return false
-}
-
 func (q *pendingTransfer) answer(err error) {
-	if q.peer {
-		transferMethod.Answer(link.Incoming{ReplyTo: q.replyTo, Token: q.token}, link.None{}, err)
-		return
+	if call, is := q.request.(link.Incoming); is {
+		transferMethod.Answer(call, link.None{}, err)
+	} else if m, is := q.request.(TransferLeadership); is {
+		m.ReplyTo.Tell(group.Transferred{Group: m.Group, Token: m.Token, Err: err})
 	}
-	q.replyTo.Tell(group.Transferred{Group: q.group, Token: q.token, Err: err})
 }
 
 // onTransferLeadership forwards the request to the local Raft group if this node leads it, and otherwise to
 // the leader's node.
 func (a *Actor) onTransferLeadership(c *kit.Context, m TransferLeadership) {
-	pending := pendingTransfer{group: m.Group, replyTo: m.ReplyTo, token: m.Token}
+	pending := pendingTransfer{group: m.Group, request: m}
 	switch leader := a.options.Leaders.Of(m.Group).Node; {
 	case leader == a.options.NodeID:
 		a.transfer(c, pending, m.To)
@@ -118,14 +105,17 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	if isStateRequest(m.Body) {
 		a.recovery.onStateRequest(c, m)
 	} else if r, ok := transferMethod.Accept(m); ok {
-		a.transfer(c, pendingTransfer{group: r.group, replyTo: m.ReplyTo, token: m.Token, peer: true}, r.to)
+		a.transfer(c, pendingTransfer{group: r.group, request: m}, r.to)
 	}
 }
 
+// onTransferred tries a failed transfer again if this node is in maintenance. Otherwise the periodic check
+// does, because writes wait during each attempt.
 func (a *Actor) onTransferred(c *kit.Context, m group.Transferred) {
 	a.transfers.answer(m.Token, m.Err)
-	if m.Err != nil {
-		a.balancer.onTransferFailed(c, m.Group)
+	p, local := a.actors.assigned(m.Group)
+	if m.Err != nil && local != nil && a.cluster.avoidsLeading(a.cluster.self) {
+		a.balancer.check(c, p, local.replica)
 	}
 }
 
@@ -133,4 +123,39 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	if !a.recovery.onStateResponse(c, m) {
 		a.transfers.answer(m.Token, m.Err)
 	}
+}
+
+// transferRequest asks another node to transfer the leadership of a group to a replica. Its layout is drawn
+// in the package comment.
+type transferRequest struct {
+	group wal.GroupID
+	to    uint64
+}
+
+const (
+	callVersion  = 1
+	callTransfer = 1
+)
+
+var errCall = errors.New("cannot decode a call about leaders: sent by a newer version")
+
+var transferMethod = link.Method[transferRequest, link.None]{
+	Service: link.ServiceLeaders,
+	Request: link.NewCodec(transferRequest.encode, decodeTransferRequest), Response: link.Empty,
+}
+
+func (h transferRequest) encode() []byte {
+	return appendUvarints([]byte{callVersion, callTransfer}, uint64(h.group), h.to)
+}
+
+func decodeTransferRequest(data []byte) (transferRequest, error) {
+	if len(data) < 2 || data[0] != callVersion || data[1] != callTransfer {
+		return transferRequest{}, errCall
+	}
+	d := newDecoder(data[2:])
+	h := transferRequest{group: wal.GroupID(d.Uvarint()), to: d.Uvarint()}
+	if !d.Done() {
+		return transferRequest{}, errCall
+	}
+	return h, nil
 }

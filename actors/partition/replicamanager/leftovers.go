@@ -141,15 +141,13 @@ func (lo *leftovers) noteGroups(s *shard.Shard, topic *image.Topic, p image.Part
 
 // noteDirectory records a directory if it is a leftover, and reports whether it is.
 func (lo *leftovers) noteDirectory(found mover.Leftover) bool {
-	if known := lo.on(found.Shard, found.Name); known != nil && known.TopicID == found.TopicID {
-		lo.add(found)
-		return true
-	}
-	topic := lo.cluster.image.TopicByID(found.TopicID)
-	p, exists := topic.Partition(found.Partition)
-	if !exists || found.Name != directoryName(topic.Name, p.Index) || lo.places.placeOf(p) == nil ||
-		lo.places.placeOf(p) == found.Shard {
-		return false
+	if known := lo.on(found.Shard, found.Name); known == nil || known.TopicID != found.TopicID {
+		topic := lo.cluster.image.TopicByID(found.TopicID)
+		p, exists := topic.Partition(found.Partition)
+		if !exists || found.Name != directoryName(topic.Name, p.Index) || lo.places.placeOf(p) == nil ||
+			lo.places.placeOf(p) == found.Shard {
+			return false
+		}
 	}
 	lo.add(found)
 	return true

@@ -495,7 +495,7 @@ func TestWhoseMessageFailedIsNotAnsweredTwice(t *testing.T) {
 	probe.ExpectNone(t)
 	var q pendingTransfers
 	for token := range uint64(2) {
-		q.add(pendingTransfer{group: 5, replyTo: probe.Address, token: token})
+		q.add(pendingTransfer{group: 5, request: TransferLeadership{Group: 5, ReplyTo: probe.Address, Token: token}})
 	}
 	q.stop(TransferLeadership{Group: 5, ReplyTo: probe.Address, Token: 1})
 	if got := kittest.Expect[group.Transferred](t, probe, time.Second); got.Token != 0 {

@@ -91,7 +91,7 @@ type sweep struct{}
 type sweepFolders struct{}
 
 // rebuild is the timer message that restarts a failed child after its backoff.
-type rebuild struct{ one *hosted }
+type rebuild struct{ local *hosted }
 
 // announce is the timer message that sends the batched leadership changes to the other nodes.
 type announce struct{}

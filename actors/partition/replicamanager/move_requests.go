@@ -137,17 +137,21 @@ func (mr *moveRequests) commit(c *kit.Context, before map[string]string, accepte
 	return false
 }
 
-// save makes the requested moves durable, and reports whether that has worked.
 func (mr *moveRequests) save(c *kit.Context) bool {
-	if !mr.unsaved {
-		return true
+	write := func() error { return mr.places.shards.Home().Dir.SetMoves(mr.requested) }
+	return saveChanged(c, &mr.unsaved, write, "cannot record which replicas are to move to another disk")
+}
+
+// saveChanged writes a file if it is out of date, and reports whether it is current afterwards.
+func saveChanged(c *kit.Context, unsaved *bool, write func() error, warning string) bool {
+	if *unsaved {
+		var err error
+		if c.Guard(func() { err = write() }); err != nil {
+			c.Log().Warn().Err(err).Msg(warning)
+		}
+		*unsaved = err != nil
 	}
-	var err error
-	if c.Guard(func() { err = mr.places.shards.Home().Dir.SetMoves(mr.requested) }); err != nil {
-		c.Log().Warn().Err(err).Msg("cannot record which replicas are to move to another disk")
-	}
-	mr.unsaved = err != nil
-	return err == nil
+	return !*unsaved
 }
 
 func (mr *moveRequests) drop(name string) {
@@ -184,17 +188,9 @@ func (mr *moveRequests) loadPins(c *kit.Context) {
 	mr.savePins(c)
 }
 
-// savePins makes the pins durable, and reports whether that has worked.
 func (mr *moveRequests) savePins(c *kit.Context) bool {
-	if !mr.pins.unsaved {
-		return true
-	}
-	var err error
-	if c.Guard(func() { err = mr.places.shards.Home().Dir.SetPins(mr.pins.Pins) }); err != nil {
-		c.Log().Warn().Err(err).Msg("cannot record which replicas were placed by hand")
-	}
-	mr.pins.unsaved = err != nil
-	return err == nil
+	write := func() error { return mr.places.shards.Home().Dir.SetPins(mr.pins.Pins) }
+	return saveChanged(c, &mr.pins.unsaved, write, "cannot record which replicas were placed by hand")
 }
 
 // set pins or releases the replicas with some names.

@@ -17,15 +17,15 @@ import (
 )
 
 // movePhase is the phase of a move. Until recording, any failure or a restart of the manager starts the
-// replica again on its source, which has not changed.
+// replica again on its source, which has not changed. In recording, either list of shards may be on the disk.
 //
-//	phase      the manager waits for                       the replica
-//	waiting    its turn, or the end of an obstacle         runs on the source
-//	copying    the mover                                   runs on the source
-//	stopping   the replica's actor to stop its Raft group  stops
-//	loading    the WAL of the source                       is stopped
-//	writing    the WAL of the destination                  is stopped
-//	recording  the list of shards to be durable            is stopped, since either list may be on the disk
+//	phase      begins in             the manager waits for                       the replica
+//	waiting    planMoves, abortMove  its turn, or the end of an obstacle         runs on the source
+//	copying    beginCopy             the mover                                   runs on the source
+//	stopping   stopSource            the replica's actor to stop its Raft group  stops
+//	loading    onSourceStopped       the WAL of the source                       is stopped
+//	writing    onSourceLoaded        the WAL of the destination                  is stopped
+//	recording  onDestinationWritten  the list of shards to be durable            is stopped
 //
 // The manager asks the WALs itself. A Load that a mover had sent late would disturb the restarted replica.
 type movePhase uint8
@@ -160,15 +160,6 @@ func (a *Actor) beginCopy(c *kit.Context, m *move) {
 	a.leftovers.spawn(c, w, mover.CopySpec(replica, a.places.on(m.to), a.options.Moves, w.progress))
 }
 
-// onMoverFailed gives up the move of a mover that may hang, and so not terminate.
-func (a *Actor) onMoverFailed(c *kit.Context, child string) {
-	if name, is := strings.CutPrefix(child, moverPrefix); is && a.leftovers.workers[name] != nil {
-		if m := a.leftovers.workers[name].move; m != nil {
-			a.failMove(c, m, errMoverFailed)
-		}
-	}
-}
-
 // onMoverTerminated follows the end of the mover of the replica with a name.
 func (a *Actor) onMoverTerminated(c *kit.Context, name string) {
 	w := a.leftovers.workers[name]
@@ -203,7 +194,7 @@ func (a *Actor) stopSource(c *kit.Context, m *move, copied wal.Checkpoint) {
 	m.become(stopping)
 	m.copied = copied
 	local.stop(pausing)
-	a.tracker.withdraw(c, m.replica)
+	a.tracker.withdraw(c, m.replica.Group, a.options.NodeID)
 }
 
 // onSourceStopped loads the Raft state. The Load comes after all appends of the stopped group.
@@ -271,7 +262,7 @@ func movedState(loaded walactor.Loaded, copied wal.Checkpoint) (wal.Update, erro
 	}, nil
 }
 
-// onDestinationWritten commits a move. updateTable saves the place before it makes the new handle.
+// onDestinationWritten commits a move. updateTable saves the place, makes the new handle and ends the move.
 func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) {
 	m := a.awaiting(written.Group, written.Token, writing)
 	if m == nil {

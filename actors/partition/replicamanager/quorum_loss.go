@@ -31,9 +31,10 @@ type quorumCheck struct {
 	pendingNodes  int // requests to nodes that have not reported their replica states; 0 once decided
 	pendingTopics int // topics whose reconfiguration the controller has not answered
 
-	answer ForceRemoved
-	needed []BlockedPartition // see DiskGivenUp
-	noRoom []BlockedPartition // likewise
+	changes []controller.ForceReconfigure // what the decision asks of the controller, one for each topic
+	answer  ForceRemoved
+	needed  []BlockedPartition // see DiskGivenUp
+	noRoom  []BlockedPartition // likewise
 	// needOperator lists the partitions that recover only if an operator accepts data loss. Their For field
 	// names the brokers that the operator can force-remove to do so.
 	needOperator []BlockedPartition
@@ -55,46 +56,37 @@ func (i *quorumCheck) addStates(all []groupState) bool {
 	return i.pendingNodes == 0
 }
 
-// groupsOn returns the checked Raft groups that have a replica or witness on broker.
-func (i *quorumCheck) groupsOn(broker int32) (groups []wal.GroupID) {
-	for _, one := range i.partitions {
-		_, replica := one.partition.ReplicaOn(broker)
-		if _, witness := one.partition.WitnessOn(broker); replica || witness {
-			groups = append(groups, one.partition.Group)
+// groupsByBroker returns whom to ask about which checked groups: each broker with a replica or witness.
+func (i *quorumCheck) groupsByBroker() map[int32][]wal.GroupID {
+	groups := map[int32][]wal.GroupID{}
+	for _, checked := range i.partitions {
+		brokers := image.BrokersOf(slices.Concat(checked.partition.Replicas, checked.partition.Witnesses()))
+		for _, broker := range slices.Compact(slices.Sorted(slices.Values(brokers))) {
+			groups[broker] = append(groups[broker], checked.partition.Group)
 		}
+	}
+	if m, is := i.request.(metadata.CheckDiskReplacement); is {
+		delete(groups, m.Broker) // Its new disk is empty.
 	}
 	return groups
 }
 
-// brokers returns the brokers to query, which host a replica or witness of a checked partition, ascending.
-func (i *quorumCheck) brokers() (brokers []int32) {
-	for _, one := range i.partitions {
-		brokers = append(brokers, one.partition.Brokers()...)
-		brokers = append(brokers, image.BrokersOf(one.partition.Witnesses())...)
-	}
-	slices.Sort(brokers)
-	replaced, is := i.request.(metadata.CheckDiskReplacement) // The new disk of its broker is empty.
-	return slices.DeleteFunc(slices.Compact(brokers), func(id int32) bool { return is && id == replaced.Broker })
-}
-
-// decide turns the collected replica states into requests for the controller, one for each topic. current
-// is the newest image; partitions whose group has changed since the check began are skipped. For a
-// ForceRemove, answer.Silent has to be set before.
-func (i *quorumCheck) decide(current *image.Image, alive func(int32) bool) []controller.ForceReconfigure {
-	var requests []controller.ForceReconfigure
+// decide turns the collected replica states into changes. current is the newest image; partitions whose group
+// has changed since the check began are skipped. For a ForceRemove, answer.Silent has to be set before.
+func (i *quorumCheck) decide(current *image.Image, alive func(int32) bool) {
 	forceRemoved, gone := controller.NoBroker, false
 	if m, is := i.request.(ForceRemove); is {
 		forceRemoved, gone = m.Broker, i.answer.Silent >= m.Silence && i.answer.Silent > 0
 	}
-	for _, one := range i.partitions {
-		topic := current.TopicByID(one.topic)
-		p, found := topic.Partition(one.partition.Index)
-		if !found || p.Group != one.partition.Group {
+	for _, checked := range i.partitions {
+		topic := current.TopicByID(checked.topic)
+		p, found := topic.Partition(checked.partition.Index)
+		if !found || p.Group != checked.partition.Group {
 			continue
 		}
 		check := controller.QuorumCheck{
 			Image: current, Partition: p, States: i.states[p.Group], Alive: alive,
-			ForceRemoved: forceRemoved, Gone: gone, Stalled: one.stalled,
+			ForceRemoved: forceRemoved, Gone: gone, Stalled: checked.stalled,
 		}
 		s := check.PlanRecovery()
 		if len(s.Waits) > 0 {
@@ -107,22 +99,18 @@ func (i *quorumCheck) decide(current *image.Image, alive func(int32) bool) []con
 				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: p.Brokers()})
 		}
 		if s.NewGroup || len(s.Lost) > 0 || s.GivenUp != 0 {
-			requests = i.addChange(requests, one.topic, s.Reconfiguration)
+			i.addChange(checked.topic, s.Reconfiguration)
 		}
 	}
-	return requests
 }
 
 // addChange adds a change to the last request, or to a new one if that is for another topic.
-func (i *quorumCheck) addChange(
-	requests []controller.ForceReconfigure, topic image.TopicID, change controller.Reconfiguration,
-) []controller.ForceReconfigure {
-	if n := len(requests); n == 0 || requests[n-1].ID != topic {
-		requests = append(requests, controller.ForceReconfigure{ID: topic, Version: i.version})
+func (i *quorumCheck) addChange(topic image.TopicID, change controller.Reconfiguration) {
+	if n := len(i.changes); n == 0 || i.changes[n-1].ID != topic {
+		i.changes = append(i.changes, controller.ForceReconfigure{ID: topic, Version: i.version})
 	}
-	last := &requests[len(requests)-1]
+	last := &i.changes[len(i.changes)-1]
 	last.Partitions = append(last.Partitions, change)
-	return requests
 }
 
 // diskCheckResult decides whether the other brokers have all acknowledged records that were on the disk
@@ -131,9 +119,9 @@ func (i *quorumCheck) diskCheckResult(
 	m metadata.CheckDiskReplacement, current *image.Image, alive func(int32) bool,
 ) metadata.DiskReplacementChecked {
 	answer := metadata.DiskReplacementChecked{Token: m.Token, Version: i.version}
-	for _, one := range i.partitions {
-		topic := current.TopicByID(one.topic)
-		p, found := topic.Partition(one.partition.Index)
+	for _, checked := range i.partitions {
+		topic := current.TopicByID(checked.topic)
+		p, found := topic.Partition(checked.partition.Index)
 		if !found {
 			continue
 		}

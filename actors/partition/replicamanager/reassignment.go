@@ -70,7 +70,7 @@ func reassigned(p image.Partition, l *partition.Leadership, m *group.MembersChan
 
 // sameReplicas reports whether two lists without duplicates have the same replicas, in any order.
 func sameReplicas(ids []uint64, replicas []image.ReplicaID) bool {
-	missing := func(one image.ReplicaID) bool { return !slices.Contains(ids, uint64(one)) }
+	missing := func(id image.ReplicaID) bool { return !slices.Contains(ids, uint64(id)) }
 	return len(ids) == len(replicas) && !slices.ContainsFunc(replicas, missing)
 }
 
@@ -92,9 +92,9 @@ func removalsOf(
 			ID: topic, Partition: p.Index, Target: p.Target(), Epoch: p.Epoch,
 		}
 	}
-	for _, one := range p.Dismissed {
-		if !slices.Contains(m.Voters, uint64(one)) && !slices.Contains(m.Learners, uint64(one)) {
-			report.witnesses = append(report.witnesses, one)
+	for _, id := range p.Dismissed {
+		if !slices.Contains(m.Voters, uint64(id)) && !slices.Contains(m.Learners, uint64(id)) {
+			report.witnesses = append(report.witnesses, id)
 		}
 	}
 	return report
@@ -108,18 +108,18 @@ func removalsOf(
 // deposed leader that has not noticed still sees the membership from before a reassignment. If that
 // reassignment is cancelled, the stale membership equals the target, although the group may consist only of
 // the other replicas by now.
-func (rs *reassignments) maybeComplete(c *kit.Context, p image.Partition, one *hosted) {
+func (rs *reassignments) maybeComplete(c *kit.Context, p image.Partition, local *hosted) {
 	if _, told := rs.completing[p.Group]; told {
 		return
 	}
-	l := one.replica.Leadership()
-	report := removalsOf(one.replica.TopicID, p, l, one.replica.Members())
-	if report.completion == nil && (report.witnesses == nil || slices.Equal(report.witnesses, one.released)) {
+	l := local.replica.Leadership()
+	report := removalsOf(local.replica.TopicID, p, l, local.replica.Members())
+	if report.completion == nil && (report.witnesses == nil || slices.Equal(report.witnesses, local.released)) {
 		return
 	}
 	rs.completing[p.Group] = report
 	rs.awaitReply(c, confirmToken|uint64(p.Group))
-	one.replica.Core.Tell(group.Propose{
+	local.replica.Core.Tell(group.Propose{
 		Request: group.Confirm{Term: uint64(l.Epoch)}, Group: p.Group,
 		ReplyTo: c.Self(), Token: confirmToken | uint64(p.Group),
 	})
@@ -131,13 +131,13 @@ func (rs *reassignments) onConfirmed(c *kit.Context, m group.Proposed) {
 	rs.timers.Cancel(replyOverdue{m.Token})
 	id := wal.GroupID(m.Token &^ confirmToken)
 	report := rs.completing[id]
-	_, one := rs.actors.assigned(id)
-	if m.Err != nil || one == nil {
+	_, local := rs.actors.assigned(id)
+	if m.Err != nil || local == nil {
 		rs.timers.After(c, completeAfter, complete{group: id})
 		return
 	}
 	if len(report.witnesses) > 0 {
-		one.released = report.witnesses
+		local.released = report.witnesses
 		rs.witnesses.scheduleCheck(c)
 	}
 	if report.completion == nil || !rs.ended(id) {
@@ -165,15 +165,15 @@ func (rs *reassignments) onCompleted(c *kit.Context, m metadata.Submitted) {
 // ended reports whether a group that this node leads has finished a reassignment that the image still
 // shows.
 func (rs *reassignments) ended(id wal.GroupID) bool {
-	p, one := rs.actors.assigned(id)
-	return one != nil && reassigned(p, one.replica.Leadership(), one.replica.Members())
+	p, local := rs.actors.assigned(id)
+	return local != nil && reassigned(p, local.replica.Leadership(), local.replica.Members())
 }
 
 // onComplete ends a report, and starts the next one if there is something to report.
 func (rs *reassignments) onComplete(c *kit.Context, id wal.GroupID) {
 	delete(rs.completing, id)
-	if p, one := rs.actors.assigned(id); one != nil {
-		rs.maybeComplete(c, p, one)
+	if p, local := rs.actors.assigned(id); local != nil {
+		rs.maybeComplete(c, p, local)
 	}
 }
 

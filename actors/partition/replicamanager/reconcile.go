@@ -81,7 +81,7 @@ func (a *Actor) reconcile(c *kit.Context) {
 		a.remove(c, id)
 	}
 	for topic := range a.cluster.image.Topics() {
-		a.host(c, topic)
+		a.follow(c, topic.ID)
 	}
 	a.tracker.waiters.seen(a.cluster.image)
 }
@@ -167,13 +167,18 @@ func (a *Actor) followPartitions(c *kit.Context, id image.TopicID, indexes ...in
 	}
 }
 
-// follow brings the replicas of one topic in line with the image.
+// follow creates and deletes the local replicas of a topic to match the image.
 func (a *Actor) follow(c *kit.Context, id image.TopicID) {
-	if topic := a.cluster.image.TopicByID(id); topic != nil {
-		a.host(c, topic)
-	} else {
+	topic := a.cluster.image.TopicByID(id)
+	if topic == nil {
 		a.remove(c, id)
+		return
 	}
+	a.witnesses.reconcile(c, topic, topic.Partitions...)
+	gone := a.updateTable(c, topic, topic.Partitions)
+	a.configure(c, topic)
+	a.tracker.trackTopic(c, topic)
+	a.updateActors(c, id, topic.Partitions, gone)
 }
 
 func (a *Actor) onPlaceAgain(c *kit.Context) {

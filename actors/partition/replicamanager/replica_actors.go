@@ -107,9 +107,9 @@ type replicaActors struct {
 // hosting returns the state of a replica, nil if it is not hosted.
 func (ra *replicaActors) hosting(replica *partition.Replica) *hosted {
 	name := childName(replica.Topic, replica.Partition)
-	for _, one := range []*hosted{ra.names[name], ra.stash[name]} {
-		if one != nil && one.replica == replica {
-			return one
+	for _, local := range []*hosted{ra.names[name], ra.stash[name]} {
+		if local != nil && local.replica == replica {
+			return local
 		}
 	}
 	return nil
@@ -124,36 +124,35 @@ func (ra *replicaActors) usesDirectory(name string, s *shard.Shard) bool {
 
 // start spawns the actor of a replica. If an older actor of the same name still runs, the start is
 // postponed until it has stopped, because both use the same directory.
-func (ra *replicaActors) start(c *kit.Context, one *hosted) {
-	name := childName(one.replica.Topic, one.replica.Partition)
-	if older := ra.names[name]; older != nil {
-		ra.stash[name] = one
-		return
+func (ra *replicaActors) start(c *kit.Context, local *hosted) {
+	name := childName(local.replica.Topic, local.replica.Partition)
+	if ra.names[name] != nil {
+		ra.stash[name] = local
+	} else {
+		ra.spawn(c, name, local)
 	}
-	ra.names[name] = one
-	ra.spawn(c, name, one)
 }
 
 // spawn builds the actor of a replica.
-func (ra *replicaActors) spawn(c *kit.Context, name string, one *hosted) {
-	one.failed = false
-	options := ra.places.on(partition.ShardOf(one.replica))
-	if one.state != serving {
-		one.child = c.Spawn(name, partition.DeletionSpec(one.replica, options, one.deletion()))
+func (ra *replicaActors) spawn(c *kit.Context, name string, local *hosted) {
+	ra.names[name], local.failed = local, false
+	options := ra.places.on(partition.ShardOf(local.replica))
+	if local.state != serving {
+		local.child = c.Spawn(name, partition.DeletionSpec(local.replica, options, local.deletion()))
 		return
 	}
-	one.child = c.Spawn(name, partition.Spec(one.replica, options))
-	if one.replica.Want() != nil || one.lacksTarget() {
-		one.child.Tell(partition.SetMembers{Want: one.want})
+	local.child = c.Spawn(name, partition.Spec(local.replica, options))
+	if local.replica.Want() != nil || local.lacksTarget() {
+		local.child.Tell(partition.SetMembers{Want: local.want})
 	}
 }
 
 // onRebuild respawns the actor of a replica after its backoff. If the replica was deleted meanwhile, the
 // new actor completes the deletion.
 func (ra *replicaActors) onRebuild(c *kit.Context, m rebuild) {
-	name := childName(m.one.replica.Topic, m.one.replica.Partition)
-	if ra.names[name] == m.one {
-		ra.spawn(c, name, m.one)
+	name := childName(m.local.replica.Topic, m.local.replica.Partition)
+	if ra.names[name] == m.local {
+		ra.spawn(c, name, m.local)
 	}
 }
 
@@ -193,15 +192,13 @@ func (ra *replicaActors) startNext(c *kit.Context, name string) bool {
 
 // assigned returns the partition of a group and its local replica, which is nil if there is none.
 func (ra *replicaActors) assigned(id wal.GroupID) (image.Partition, *hosted) {
-	replica := ra.index.local(id)
-	if replica == nil {
-		return image.Partition{}, nil
+	if replica := ra.index.local(id); replica != nil && ra.cluster.registered() {
+		p, found := ra.cluster.image.TopicByID(replica.TopicID).Partition(replica.Partition)
+		if found && p.Group == replica.Group {
+			return p, ra.hosting(replica)
+		}
 	}
-	p, found := ra.cluster.image.TopicByID(replica.TopicID).Partition(replica.Partition)
-	if !found || p.Group != replica.Group || !ra.cluster.registered() {
-		return image.Partition{}, nil
-	}
-	return p, ra.hosting(replica)
+	return image.Partition{}, nil
 }
 
 func childName(topic string, index int32) string { return "partition-" + directoryName(topic, index) }

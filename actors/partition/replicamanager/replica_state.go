@@ -3,6 +3,7 @@ package replicamanager
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -45,11 +46,11 @@ func encodeStateRequest(groups []wal.GroupID) []byte {
 }
 
 // appendList appends the length of a list, and its numbers.
-func appendList[T ~uint64](b []byte, list []T) []byte {
+func appendList[T ~int32 | ~uint64](b []byte, list []T) []byte {
 	return appendUvarints(binary.AppendUvarint(b, uint64(len(list))), list...)
 }
 
-func appendUvarints[T ~uint64](b []byte, numbers ...T) []byte {
+func appendUvarints[T ~int32 | ~uint64](b []byte, numbers ...T) []byte {
 	for _, number := range numbers {
 		b = binary.AppendUvarint(b, uint64(number))
 	}
@@ -85,8 +86,8 @@ type groupState struct {
 func encodeStates(all []groupState) []byte {
 	b := []byte{statesVersion}
 	b = binary.AppendUvarint(b, uint64(len(all)))
-	for _, one := range all {
-		b = appendState(b, one)
+	for _, reported := range all {
+		b = appendState(b, reported)
 	}
 	return b
 }
@@ -133,9 +134,9 @@ func decodeStates(data []byte) ([]groupState, error) {
 	return all, nil
 }
 
-func (d *decoder) replicaState() (one groupState) {
-	one.group = wal.GroupID(d.Uvarint())
-	s := &one.replicaState
+func (d *decoder) replicaState() (reported groupState) {
+	reported.group = wal.GroupID(d.Uvarint())
+	s := &reported.replicaState
 	s.Replica = d.Uvarint()
 	flags := d.Byte()
 	s.Leads, s.InstallingSnapshot = flags&flagStateLeads != 0, flags&flagStateSnapshot != 0
@@ -146,7 +147,8 @@ func (d *decoder) replicaState() (one groupState) {
 	s.Checkpoint = d.Uvarint()
 	for range d.UvarintUpTo(maxMemberships) {
 		m := group.Membership{Index: d.Uvarint()}
-		m.Voters, m.Outgoing, m.Learners = d.replicas(), d.replicas(), d.replicas()
+		m.Voters, m.Outgoing = ascending[uint64](d, math.MaxUint64), ascending[uint64](d, math.MaxUint64)
+		m.Learners = ascending[uint64](d, math.MaxUint64)
 		s.Memberships = append(s.Memberships, m)
 	}
 	if flags&flagStateBounds != 0 {
@@ -155,14 +157,5 @@ func (d *decoder) replicaState() (one groupState) {
 			CeilingTerm: d.Uvarint(), Ceiling: d.Uvarint(),
 		}
 	}
-	return one
-}
-
-// replicas reads ids in ascending order. It returns nil for an empty list.
-func (d *decoder) replicas() (ids []uint64) {
-	for i := range d.UvarintUpTo(maxMembers) {
-		ids = append(ids, d.Uvarint())
-		d.FailIf(i > 0 && ids[i] <= ids[i-1])
-	}
-	return ids
+	return reported
 }

@@ -9,7 +9,9 @@ import (
 // scanTicks is the number of ticks between two scans of all replicas.
 const scanTicks = 2
 
-// onResync makes up for lost messages, also those of the manager's children.
+// onResync makes up for lost messages, also those of the manager's children. It calls the same handlers as
+// they do. The messages about images, links and routes are more than a wake-up, because the published state
+// does not show what has changed, nor a link that has gone down and come back.
 func (a *Actor) onResync(c *kit.Context) {
 	if current := a.options.Current; current != nil && current.CaughtUp() {
 		if a.cluster.image == nil || a.cluster.image.Version() < a.published {

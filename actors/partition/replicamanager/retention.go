@@ -13,9 +13,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// retention runs the retention sweeps.
+// retention runs the retention sweeps, and publishes each deletion once it has been committed.
 type retention struct {
-	index    *groupIndex
 	expiring map[wal.GroupID]events.Event // the deletions that the last sweep has proposed
 }
 
@@ -23,11 +22,11 @@ type retention struct {
 // allows. It also proposes to expire idle producers (producer.id.expiration.ms). Followers apply both when
 // the proposals commit, unless their disk is full. The check costs a few atomic operations per
 // replica, and sends no message if there is nothing to delete and no producer state.
-func (r *retention) sweep(c *kit.Context, producerExpiration time.Duration) {
+func (r *retention) sweep(c *kit.Context, index *groupIndex, producerExpiration time.Duration) {
 	now := c.Now().UnixMilli()
 	r.expiring = map[wal.GroupID]events.Event{}
 	silent := now - producerExpiration.Milliseconds()
-	for replica := range r.index.eachReplica {
+	for replica := range index.eachReplica {
 		r.retain(c, replica, now, silent)
 	}
 }

@@ -65,9 +65,7 @@ func (pl *shardPlanner) newLayout(replicas []*partition.Replica) *layout {
 
 // describeReplica returns a replica without its place.
 func (pl *shardPlanner) describeReplica(replica *partition.Replica, name string) placement.LocalReplica {
-	local := placement.LocalReplica{
-		Group: replica.Group, Topic: replica.TopicID, WriteRate: pl.rates.of(name),
-	}
+	local := placement.LocalReplica{Group: replica.Group, Topic: replica.TopicID, WriteRate: pl.rates.of(name)}
 	local.Bytes, local.Swing = mover.SizeOf(replica)
 	p, exists := pl.cluster.image.TopicByID(replica.TopicID).Partition(replica.Partition)
 	local.Leads = exists && p.Preferred().Broker() == pl.cluster.self
@@ -145,8 +143,8 @@ func (w *writeRates) sample(now time.Time, replicas []*partition.Replica) {
 // of returns the bytes per second of a replica.
 func (w *writeRates) of(name string) int64 { return int64(w.byName[name].sum / max(w.seconds, 1)) }
 
-// place returns the shard of a replica or a witness, which may start after savePlaces. A witness is too small
-// to need a choice.
+// place returns the shard of a replica or a witness, which may start after shardPlaces.save. A witness is too
+// small to need a choice.
 func (pl *shardPlanner) place(topic *image.Topic, p image.Partition, id image.ReplicaID) *shard.Shard {
 	_, isReplica := p.ReplicaOn(pl.cluster.self)
 	s := pl.places.keeps(shard.Replica{

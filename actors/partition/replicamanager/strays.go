@@ -103,12 +103,12 @@ func (st *strays) clearDirectories(c *kit.Context, s *shard.Shard, atStart bool)
 		if err != nil || name != entry && slices.Contains(names, name) || st.leftovers.noteDirectory(found) {
 			continue
 		}
-		one := stray{shard: s, dir: dir, id: id}
+		unused := stray{shard: s, dir: dir, id: id}
 		switch topic := st.cluster.image.TopicByID(id); {
 		case topic != nil && !(atStart && st.mayHaveMovedHere(topic, index)):
-			st.forget(c, topic, index, one)
+			st.forget(c, topic, index, unused)
 		case options.Deleted != nil && options.Deleted(id):
-			st.clear(c, one)
+			st.clear(c, unused)
 		case atStart:
 			if c.Guard(func() { err = options.SetAside(dir, id) }); err != nil {
 				c.Log().Warn().Err(err).Str("directory", dir).
@@ -166,48 +166,45 @@ func (st *strays) forgetGroups(c *kit.Context) {
 
 // forget removes the group of a reassigned partition from the WAL before its directory is deleted, so
 // that a later replica of the partition on this node starts empty.
-func (st *strays) forget(c *kit.Context, topic *image.Topic, index int32, one stray) {
+func (st *strays) forget(c *kit.Context, topic *image.Topic, index int32, unused stray) {
 	p, exists := topic.Partition(index)
 	_, here := p.ReplicaOn(st.cluster.self)
 	if !exists || here || !st.cluster.registered() {
 		return
 	}
 	if _, witness := p.WitnessOn(st.cluster.self); witness { // the log belongs to the witness now
-		st.clear(c, one)
+		st.clear(c, unused)
 		return
 	}
 	for _, former := range p.Former { // the files belong to one of them, if any
-		st.places.removeGroup(one.shard, former, kit.Address{})
+		st.places.removeGroup(unused.shard, former, kit.Address{})
 	}
-	st.forgetting[p.Group] = one
-	st.places.removeGroup(one.shard, p.Group, c.Self())
+	st.forgetting[p.Group] = unused
+	st.places.removeGroup(unused.shard, p.Group, c.Self())
 }
 
 // onForgotten removes the directory of a group that the WAL has forgotten. If the partition
 // came back to this node meanwhile, its new replica has the directory now.
 func (st *strays) onForgotten(c *kit.Context, m raftactor.Stopped) {
-	one, asked := st.forgetting[m.Group]
-	if !asked {
-		return
-	}
+	unused, asked := st.forgetting[m.Group]
 	delete(st.forgetting, m.Group)
 	switch {
+	case !asked:
 	case m.Err != nil:
-		c.Log().Warn().Err(m.Err).Str("directory", one.dir).
+		c.Log().Warn().Err(m.Err).Str("directory", unused.dir).
 			Msg("cannot remove the directory of a partition that has moved")
 	case st.index.local(m.Group) == nil:
-		st.clear(c, one)
+		st.clear(c, unused)
 	}
 }
 
-func (st *strays) clear(c *kit.Context, one stray) {
+func (st *strays) clear(c *kit.Context, s stray) {
 	var err error
-	c.Guard(func() { err = partitionlog.Remove(st.places.on(one.shard).FS, one.dir, one.id) })
-	if err != nil {
+	if c.Guard(func() { err = partitionlog.Remove(st.places.on(s.shard).FS, s.dir, s.id) }); err != nil {
 		c.Log().Warn().Err(err).Msg("cannot remove the directory of a deleted topic")
 		return
 	}
-	c.Log().Info().Str("directory", one.dir).Msg("removed the directory of a deleted topic")
+	c.Log().Info().Str("directory", s.dir).Msg("removed the directory of a deleted topic")
 }
 
 // partitionIndex returns the partition of a directory that is named "<topic>-<index>".

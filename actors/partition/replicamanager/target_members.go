@@ -70,22 +70,22 @@ func needsBarrier(
 }
 
 // syncGroup takes the next step for a local replica after its assignment, leader or members have changed.
-func (rs *reassignments) syncGroup(c *kit.Context, p image.Partition, one *hosted) {
-	if want := targetMembers(p, one.validated); !want.Equal(one.want) {
-		one.want = want
-		one.child.Tell(partition.SetMembers{Want: want})
+func (rs *reassignments) syncGroup(c *kit.Context, p image.Partition, local *hosted) {
+	if want := targetMembers(p, local.validated); !want.Equal(local.want) {
+		local.want = want
+		local.child.Tell(partition.SetMembers{Want: want})
 	}
-	m := one.replica.Members()
-	if needsBarrier(p, one.replica.Leadership(), m, one.validated) && rs.barrier.running[p.Group] != m.Term {
+	m := local.replica.Members()
+	if needsBarrier(p, local.replica.Leadership(), m, local.validated) && rs.barrier.running[p.Group] != m.Term {
 		if rs.barrier.next == nil {
 			rs.barrier.next = make(map[wal.GroupID]uint64)
 		}
 		rs.barrier.next[p.Group] = m.Term
 		rs.maybeStartBarrier(c)
 	}
-	rs.maybeComplete(c, p, one)
+	rs.maybeComplete(c, p, local)
 	if rs.cluster.avoidsLeading(rs.cluster.self) {
-		rs.balancer.check(c, p, one.replica)
+		rs.balancer.check(c, p, local.replica)
 	}
 }
 
@@ -110,9 +110,9 @@ func (rs *reassignments) onReadBarrier(c *kit.Context, m metadata.Submitted) {
 		return
 	}
 	for id, term := range kit.InOrder(rs.barrier.running) {
-		if p, one := rs.actors.assigned(id); one != nil {
-			one.validated = term
-			rs.syncGroup(c, p, one)
+		if p, local := rs.actors.assigned(id); local != nil {
+			local.validated = term
+			rs.syncGroup(c, p, local)
 		}
 	}
 	rs.barrier.running = nil

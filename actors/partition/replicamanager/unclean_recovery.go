@@ -7,7 +7,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -119,20 +118,20 @@ func (r *recovery) onCheckQuorumLoss(c *kit.Context) {
 		return
 	}
 	var partitions []checkedPartition
-	for id, one := range kit.InOrder(r.index.tracked) {
+	for id, tracked := range kit.InOrder(r.index.tracked) {
 		replica := r.index.local(id)
 		isStalled := replica != nil && partition.IsStalled(replica) // The other replicas may have a leader.
-		if one.ready && !isStalled {
+		if tracked.ready && !isStalled {
 			continue
 		}
-		p, found := r.cluster.image.TopicByID(one.topic).Partition(one.index)
+		p, found := r.cluster.image.TopicByID(tracked.topic).Partition(tracked.index)
 		own, here := p.ReplicaOn(r.cluster.self)
 		switch {
 		case !found || !here || p.Group != id:
 		case isStalled && r.places.matches(replica, p):
-			partitions = append(partitions, checkedPartition{one.topic, p, own})
+			partitions = append(partitions, checkedPartition{tracked.topic, p, own})
 		case !hasInitialVoters(p):
-			partitions = append(partitions, checkedPartition{topic: one.topic, partition: p})
+			partitions = append(partitions, checkedPartition{topic: tracked.topic, partition: p})
 		}
 	}
 	if len(partitions) == 0 {
@@ -143,33 +142,26 @@ func (r *recovery) onCheckQuorumLoss(c *kit.Context) {
 }
 
 // startCheck requests replica states from all reachable nodes that host the partitions of a check.
-func (r *recovery) startCheck(c *kit.Context, one *quorumCheck) {
+func (r *recovery) startCheck(c *kit.Context, check *quorumCheck) {
 	r.last++
-	one.number, one.version = r.last, r.cluster.image.Version()
+	check.number, check.version = r.last, r.cluster.image.Version()
 	// Released below, once all requests are sent.
-	one.states, one.pendingNodes = map[wal.GroupID][]group.ReplicaState{}, 1
-	r.checks[one.number] = one
-	for _, node := range one.brokers() {
-		for groups := range slices.Chunk(one.groupsOn(node), maxStateGroups) {
-			r.requestStates(c, one, node, groups)
+	check.states, check.pendingNodes = map[wal.GroupID][]group.ReplicaState{}, 1
+	r.checks[check.number] = check
+	for node, all := range kit.InOrder(check.groupsByBroker()) {
+		for groups := range slices.Chunk(all, maxStateGroups) {
+			if node == r.cluster.self {
+				check.pendingNodes++
+				r.queryLocal(c, groups, &stateQuery{check: check})
+			} else if r.cluster.available(node) {
+				check.pendingNodes++
+				r.last++
+				r.calls[recoveryToken|r.last] = check
+				statesMethod.Send(r.cluster.peers, node, groups, c.Self(), recoveryToken|r.last)
+			}
 		}
 	}
-	r.recordStates(c, one, nil)
-}
-
-// requestStates asks a node for the state of its replicas of some groups, if it can be reached.
-func (r *recovery) requestStates(c *kit.Context, one *quorumCheck, node int32, groups []wal.GroupID) {
-	switch {
-	case node == r.cluster.self:
-		one.pendingNodes++
-		r.queryLocal(c, groups, &stateQuery{check: one})
-	case r.cluster.available(node):
-		one.pendingNodes++
-		r.last++
-		token := recoveryToken | r.last
-		r.calls[token] = one
-		statesMethod.Send(r.cluster.peers, node, groups, c.Self(), token)
-	}
+	r.recordStates(c, check, nil)
 }
 
 // queryLocal requests the states of the local replicas and witnesses of groups.
@@ -215,16 +207,16 @@ func (r *recovery) finishQuery(c *kit.Context, number uint64) {
 		return
 	}
 	delete(r.queries, number)
-	if g.peer != nil {
-		if r.cluster.image == nil || !r.cluster.image.Reads(image.SalvageFormat) {
-			for i := range g.all { // An older version would refuse the whole response.
-				g.all[i].replicaState.Bounds = nil
-			}
-		}
-		statesMethod.Answer(*g.peer, g.all, nil)
+	if g.peer == nil {
+		r.recordStates(c, g.check, g.all)
 		return
 	}
-	r.recordStates(c, g.check, g.all)
+	if r.cluster.image == nil || !r.cluster.image.Reads(image.SalvageFormat) {
+		for i := range g.all { // An older version would refuse the whole response.
+			g.all[i].replicaState.Bounds = nil
+		}
+	}
+	statesMethod.Answer(*g.peer, g.all, nil)
 }
 
 // onStateRequest handles another node's request for the states of local replicas.
@@ -260,36 +252,35 @@ func (r *recovery) recordStates(c *kit.Context, check *quorumCheck, all []groupS
 	if !check.addStates(all) {
 		return
 	}
-	var requests []controller.ForceReconfigure
 	switch m := check.request.(type) {
 	case metadata.CheckDiskReplacement:
 		m.ReplyTo.Tell(check.diskCheckResult(m, r.cluster.image, r.cluster.available))
 	case GiveUpDisk:
-		requests = check.decideGiveUp(r.cluster, m.Force, r.planner.admitsGiveUp)
+		check.decideGiveUp(r.cluster, m.Force, r.planner.admitsGiveUp)
 	case ForceRemove:
 		check.answer.Token, check.answer.Silent = m.Token, r.cluster.unavailableFor(c.Now(), m.Broker)
-		requests = check.decide(r.cluster.image, r.cluster.available)
+		check.decide(r.cluster.image, r.cluster.available)
 	default:
-		requests = check.decide(r.cluster.image, r.cluster.available)
+		check.decide(r.cluster.image, r.cluster.available)
 	}
 	r.logNeedOperator(c, check.needOperator)
-	for _, request := range requests {
+	for _, request := range check.changes {
 		r.cluster.submit(c, request, reconfigureTimeout, recoveryToken|check.number)
 	}
-	if check.pendingTopics = len(requests); len(requests) == 0 {
+	if check.pendingTopics = len(check.changes); check.pendingTopics == 0 {
 		r.finishCheck(check)
 	}
 }
 
 // logNeedOperator logs, once for each partition, that recovery may lose records and needs an operator.
 func (r *recovery) logNeedOperator(c *kit.Context, needOperator []BlockedPartition) {
-	for _, one := range needOperator {
-		name := directoryName(one.Topic, one.Partition)
+	for _, b := range needOperator {
+		name := directoryName(b.Topic, b.Partition)
 		if _, logged := r.needOperator[name]; logged {
 			continue
 		}
 		r.needOperator[name] = struct{}{}
-		c.Log().Error().Str("topic", one.Topic).Int32("partition", one.Partition).Ints32("nodes", one.For).
+		c.Log().Error().Str("topic", b.Topic).Int32("partition", b.Partition).Ints32("nodes", b.For).
 			Msg("partition has lost the disks of most replicas; the rest may lack acknowledged records. To continue " +
 				"with those, remove a node that has a new disk: chronik-server cluster remove-node ID --force")
 	}
@@ -297,12 +288,12 @@ func (r *recovery) logNeedOperator(c *kit.Context, needOperator []BlockedPartiti
 
 // onReconfigured handles the controller's reply to a controller.ForceReconfigure.
 func (r *recovery) onReconfigured(c *kit.Context, m metadata.Submitted) {
-	one := r.checks[m.Token&^recoveryToken]
-	if one == nil {
+	check := r.checks[m.Token&^recoveryToken]
+	if check == nil {
 		return
 	}
 	if event, is := m.Event.(image.PartitionsReassigned); is && m.Err == nil {
-		one.answer.Refounded = append(one.answer.Refounded, event.Refounded...)
+		check.answer.Refounded = append(check.answer.Refounded, event.Refounded...)
 		for _, anew := range event.Refounded {
 			c.Log().Warn().Str("topic", anew.Topic).Int32("partition", anew.Partition).Ints32("kept", anew.Kept).
 				Msg("partition lost its majority for good; it continues with the records that these nodes have")
@@ -310,10 +301,10 @@ func (r *recovery) onReconfigured(c *kit.Context, m metadata.Submitted) {
 	}
 	if m.Err != nil {
 		c.Log().Warn().Err(m.Err).Msg("partitions without a majority cannot continue yet")
-		one.answer.Err = m.Err
+		check.answer.Err = m.Err
 	}
-	if one.pendingTopics--; one.pendingTopics == 0 {
-		r.finishCheck(one)
+	if check.pendingTopics--; check.pendingTopics == 0 {
+		r.finishCheck(check)
 	}
 }
 
@@ -333,14 +324,13 @@ func (r *recovery) finishCheck(check *quorumCheck) {
 // manager panic, which kit has answered.
 func (r *recovery) stop(failed any) {
 	for _, check := range r.checks {
-		if check.request != nil && check.request != failed {
+		if check.request != nil && !isSame(check.request, failed) {
 			check.request.Refuse(kit.ErrStopped)
 		}
 	}
-	peer, _ := failed.(link.Incoming)
 	for _, g := range r.queries {
-		if m := g.peer; m != nil && !(m.Token == peer.Token && m.ReplyTo.Equal(peer.ReplyTo)) {
-			m.Refuse(kit.ErrStopped)
+		if g.peer != nil && !isSame(*g.peer, failed) {
+			g.peer.Refuse(kit.ErrStopped)
 		}
 	}
 }

@@ -55,7 +55,7 @@ type witnesses struct {
 	actors  *replicaActors
 	timers  *resync.Timers
 
-	begun      map[wal.GroupID]struct{}        // witnesses that the Raft host was asked to start
+	begun      map[wal.GroupID]bool            // witnesses that the Raft host was asked to start
 	stopping   map[wal.GroupID]stoppingWitness // witnesses that it was asked to stop
 	failed     map[wal.GroupID]witnessFailure
 	describing bool // a raftactor.Describe is pending
@@ -75,39 +75,30 @@ type witnessFailure struct {
 	due     time.Time // when the witness is to be replaced
 }
 
-// needsStart reports whether a witness has to be started. A witness that an earlier manager listed in the
-// table is started again, because it may have stopped since, together with the Raft host.
-func (w *witnesses) needsStart(listed *partition.Witness, p image.Partition, wanted image.ReplicaID) bool {
-	if listed == nil {
-		return true
-	}
-	_, begun := w.begun[p.Group]
-	return !begun && listed.Group == p.Group && listed.ID == wanted
-}
-
 // stopTopic stops the local witnesses of a deleted topic.
 func (w *witnesses) stopTopic(c *kit.Context, topic image.TopicID) {
 	var all map[int32]*partition.Witness
 	c.Guard(func() { all = maps.Clone(w.index.table.Witnesses(topic)) })
-	for _, one := range kit.InOrder(all) {
-		w.stop(c, topic, one, true)
-		delete(w.failed, one.Group)
+	for _, witness := range kit.InOrder(all) {
+		w.stop(c, topic, witness, true)
+		delete(w.failed, witness.Group)
 	}
 }
 
 // reconcile starts and stops the local witnesses of some partitions to match the image.
 func (w *witnesses) reconcile(c *kit.Context, topic *image.Topic, partitions ...image.Partition) {
 	for _, p := range partitions {
-		one := w.index.witness(topic.ID, p.Index)
+		witness := w.index.witness(topic.ID, p.Index)
 		wanted, is := p.WitnessOn(w.cluster.self)
 		switch {
-		case one == nil && !is, !w.cluster.registered():
-		case one != nil && p.Group != one.Group:
-			w.stop(c, topic.ID, one, true)
-			delete(w.failed, one.Group)
-		case one != nil && wanted != one.ID:
-			w.stop(c, topic.ID, one, true)
-		case w.needsStart(one, p, wanted) && w.actors.names[childName(topic.Name, p.Index)] == nil:
+		case witness == nil && !is, !w.cluster.registered():
+		case witness != nil && p.Group != witness.Group:
+			w.stop(c, topic.ID, witness, true)
+			delete(w.failed, witness.Group)
+		case witness != nil && wanted != witness.ID:
+			w.stop(c, topic.ID, witness, true)
+		case (witness == nil || !w.begun[p.Group]) && w.actors.names[childName(topic.Name, p.Index)] == nil:
+			// One that an earlier manager has listed may have stopped since, together with the Raft host.
 			w.start(c, topic, p, wanted)
 		}
 	}
@@ -118,11 +109,11 @@ func (w *witnesses) start(c *kit.Context, topic *image.Topic, p image.Partition,
 	if !w.places.save(c) {
 		return
 	}
-	one := &partition.Witness{Topic: topic.Name, Partition: p.Index, Group: p.Group, ID: id}
-	c.Guard(func() { w.index.table.PutWitness(topic.ID, one) })
-	w.begun[p.Group] = struct{}{}
+	witness := &partition.Witness{Topic: topic.Name, Partition: p.Index, Group: p.Group, ID: id}
+	c.Guard(func() { w.index.table.PutWitness(topic.ID, witness) })
+	w.begun[p.Group] = true
 	spec := raftactor.Spec{
-		Group: p.Group, Name: one.Name(), Replica: uint64(id), Term: p.FirstTerm(),
+		Group: p.Group, Name: witness.Name(), Replica: uint64(id), Term: p.FirstTerm(),
 		Open: group.OpenWitness, Events: byName(c), Storage: partition.StorageOf(storage),
 	}
 	if id.Founder() {
@@ -134,17 +125,17 @@ func (w *witnesses) start(c *kit.Context, topic *image.Topic, p image.Partition,
 // stop stops a local witness, and with forget also removes it from the WAL. A witness has voted, so
 // forget may be set only if the image no longer lists the witness. A restarted manager repeats the request,
 // since it may have missed the reply.
-func (w *witnesses) stop(c *kit.Context, topic image.TopicID, one *partition.Witness, forget bool) {
-	if before, asked := w.stopping[one.Group]; asked && (before.forget || !forget) {
+func (w *witnesses) stop(c *kit.Context, topic image.TopicID, witness *partition.Witness, forget bool) {
+	if before, asked := w.stopping[witness.Group]; asked && (before.forget || !forget) {
 		return
 	}
-	w.stopping[one.Group] = stoppingWitness{topic, one.Partition, forget}
-	w.timers.After(c, replyTimeout, stopOverdue{one.Group})
-	storage := partition.StorageOf(w.places.shardOf(one.Group))
-	w.index.raft.Tell(raftactor.Stop{Group: one.Group, Storage: storage, Remove: forget, ReplyTo: byName(c)})
+	w.stopping[witness.Group] = stoppingWitness{topic, witness.Partition, forget}
+	w.timers.After(c, replyTimeout, stopOverdue{witness.Group})
+	storage := partition.StorageOf(w.places.shardOf(witness.Group))
+	w.index.raft.Tell(raftactor.Stop{Group: witness.Group, Storage: storage, Remove: forget, ReplyTo: byName(c)})
 }
 
-// onStopped handles the reply to stopWitness, and reports whether the witness has gone.
+// onStopped handles the reply to stop, and reports whether the witness has gone.
 func (w *witnesses) onStopped(c *kit.Context, m raftactor.Stopped, ended stoppingWitness) bool {
 	topic := ended.topic
 	delete(w.stopping, m.Group)
@@ -153,8 +144,8 @@ func (w *witnesses) onStopped(c *kit.Context, m raftactor.Stopped, ended stoppin
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot remove witness yet; retrying")
 		return false
 	}
-	if one := w.index.witness(topic, ended.index); one != nil && one.Group == m.Group {
-		w.drop(c, topic, ended.index, one.Group)
+	if witness := w.index.witness(topic, ended.index); witness != nil && witness.Group == m.Group {
+		w.drop(c, topic, ended.index, witness.Group)
 	}
 	if ended.forget {
 		w.places.release(m.Group) // A replica that follows the witness gets a shard of its own.
@@ -170,12 +161,12 @@ func (w *witnesses) drop(c *kit.Context, topic image.TopicID, index int32, id wa
 // onStarted forgets a witness that could not be started; the next check starts it again. If its group
 // runs already, it is described to find out what runs there.
 func (w *witnesses) onStarted(c *kit.Context, m raftactor.Started) {
-	topic, one := w.index.witnessOf(m.Group)
+	topic, witness := w.index.witnessOf(m.Group)
 	switch {
-	case m.Err == nil || one == nil:
+	case m.Err == nil || witness == nil:
 	case !errors.Is(m.Err, raftactor.ErrExists):
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot start witness")
-		w.drop(c, topic, one.Partition, one.Group)
+		w.drop(c, topic, witness.Partition, witness.Group)
 	case !w.describing:
 		w.describing = true
 		w.index.raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
@@ -190,11 +181,11 @@ func (w *witnesses) onStarted(c *kit.Context, m raftactor.Started) {
 func (w *witnesses) onDescribed(c *kit.Context, m raftactor.Described) {
 	w.describing = false
 	for _, status := range m.Groups {
-		topic, one := w.index.witnessOf(status.Group)
+		topic, witness := w.index.witnessOf(status.Group)
 		switch {
-		case one == nil:
-		case status.Replica != uint64(one.ID):
-			w.stop(c, topic, one, false)
+		case witness == nil:
+		case status.Replica != uint64(witness.ID):
+			w.stop(c, topic, witness, false)
 		case status.State == raftactor.GivenUp:
 			w.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
 		}
@@ -203,18 +194,18 @@ func (w *witnesses) onDescribed(c *kit.Context, m raftactor.Described) {
 
 // onOffline schedules the replacement of a witness that its restarts do not help.
 func (w *witnesses) onOffline(c *kit.Context, m raftactor.Offline) {
-	_, one := w.index.witnessOf(m.Group)
+	_, witness := w.index.witnessOf(m.Group)
 	before := w.failed[m.Group]
-	if one == nil || m.Transient || before.replica == one.ID {
+	if witness == nil || m.Transient || before.replica == witness.ID {
 		return
 	}
-	c.Log().Error().Err(m.Err).Str("topic", one.Topic).Int32("partition", one.Partition).
+	c.Log().Error().Err(m.Err).Str("topic", witness.Topic).Int32("partition", witness.Partition).
 		Msg("witness is offline")
 	due := c.Now()
 	if next := before.due.Add(replaceAfter); before.replica != 0 && next.After(due) {
 		due = next
 	}
-	w.failed[m.Group] = witnessFailure{one.ID, due}
+	w.failed[m.Group] = witnessFailure{witness.ID, due}
 	w.scheduleCheck(c) // if it is not due yet, a periodic check replaces it
 }
 
@@ -252,13 +243,9 @@ func (w *witnesses) check(c *kit.Context) {
 
 // left returns the dismissed witnesses that the local leader has removed from its group.
 func (w *witnesses) left(p image.Partition) (left []image.ReplicaID) {
-	if len(p.Dismissed) == 0 {
-		return nil
-	}
-	_, local := w.actors.assigned(p.Group)
-	for _, one := range p.Dismissed {
-		if local != nil && slices.Contains(local.released, one) {
-			left = append(left, one)
+	for _, id := range p.Dismissed {
+		if _, local := w.actors.assigned(p.Group); local != nil && slices.Contains(local.released, id) {
+			left = append(left, id)
 		}
 	}
 	return left
