@@ -38,13 +38,35 @@
 // uses the same directory name, and so does a partition that returns to this node with another replica id.
 // The new replica waits until the old one is gone.
 //
+// # Parts
+//
+// Actor follows the image (reconcile.go, hosting.go), takes the steps of a move between shards
+// (move_switch.go), and makes up for lost messages (resync.go). The state belongs to its parts:
+//
+//	clusterView       cluster_view.go         the image, and which nodes are reachable
+//	groupIndex        group_index.go          the partition, replica and witness of each Raft group
+//	shardPlaces       shards.go               the list of the shards on which the groups are
+//	replicaActors     replica_actors.go       the actors of the replicas, and their states
+//	leaderTracker     leader_tracking.go      the leaders; has announcer and leaderWaiters
+//	leaderBalancer    leader_balance.go       the leaderships that are to go to other nodes
+//	pendingTransfers  leadership_transfer.go  the transfers that clients wait for
+//	moveRequests      move_requests.go        the disks that clients have named, and the pins
+//	shardPlanner      move_plan.go            the moves between shards, and the load that they follow from
+//	unknownGroups     stray_records.go        the groups whose records are being saved
+//	leftovers         leftovers.go            the copies on other shards, and the movers
+//	strays            strays.go               the directories without a replica
+//	witnesses         witnesses.go            the local witnesses
+//	reassignments     reassignment.go         the read barrier, and the reports to the controller
+//	recovery          unclean_recovery.go     the quorum-loss checks, each a quorumCheck
+//	retention         retention.go            the deletions that are proposed
+//
 // # Reassignment
 //
 // The image has the target replicas of each partition (KIP-455). Every replica passes them to its Raft
 // group in a group.Want, and the leader makes the membership changes. New replicas start when the image
 // lists them. When the group has its target membership, the leader has a quorum confirm its leadership and
 // reports the completion to the controller. The image then drops the old replicas, and their nodes delete
-// them.
+// them. In the code, that is ensureHosted, then reassignments.syncGroup and maybeComplete, then retire.
 //
 // Images lag and reports are delayed. Four rules keep that from deleting a voter, and
 // reassignment_model_test.go shows that each is needed (its flag -model-faults enlarges the search):
@@ -67,9 +89,14 @@
 //
 // # Moves between shards
 //
-// move_requests.go takes the requests of clients, move_plan.go decides which replicas move where, and
-// move_switch.go runs a move. leftovers.go removes what stays behind. shard_balance.go adds the moves that
-// nobody has asked for, except of the replicas in pins.go.
+// Such a move concerns only this node: the image, the replica id and the Raft group stay the same.
+//
+//  1. A client names a disk (move_requests.go), a disk is drained, or the load is uneven (shard_balance.go).
+//  2. shardPlanner derives the moves and their destinations on each tick (move_plan.go).
+//  3. A mover copies the log while the replica runs. The replica then stops, and the WAL of the destination
+//     gets its Raft state (move_switch.go, which has a table of the phases).
+//  4. The list of shards names the destination, which commits the move. The replica starts there.
+//  5. The source is a leftover now, and is removed (leftovers.go).
 //
 // # Unclean recovery
 //
@@ -107,7 +134,7 @@
 // after a few milliseconds. A full sync, which lists all partitions that the sender leads, goes to a node
 // whose link has just come up or that requests one. A node requests one after its start, and when it has
 // not known the leader of a partition for a while. Announcements are sent as link.Notice and stay in order.
-// Without a link they go through a third node, and each change of the path causes a full sync (routes.go).
+// Without a link they go through a third node, and each change of the path causes a full sync.
 // In the layouts below, numbers are uvarints in their shortest form, and lists of brokers are ascending.
 //
 //	announcement  | version 1 | flags | count (at most 4096) | changes ... |
