@@ -194,7 +194,7 @@ func (a *Actor) connect(c *kit.Context) {
 	}
 	a.reassignments = reassignments{
 		cluster: cluster, actors: actors, balancer: &a.balancer, witnesses: &a.witnesses, timers: timers,
-		completing: map[wal.GroupID]removalReport{},
+		completing: map[wal.GroupID]removalReport{}, nextBarrier: map[wal.GroupID]uint64{},
 	}
 	a.recovery = recovery{
 		cluster: cluster, index: index, places: places, planner: planner, timers: timers,

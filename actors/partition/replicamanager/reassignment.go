@@ -38,8 +38,10 @@ type reassignments struct {
 	balancer   *leaderBalancer
 	witnesses  *witnesses
 	timers     *resync.Timers
-	barrier    readBarrier
 	completing map[wal.GroupID]removalReport
+	// These have the groups whose leaders wait for a read barrier, with their terms.
+	inBarrier   map[wal.GroupID]uint64 // terms that began before the running barrier; nil if none runs
+	nextBarrier map[wal.GroupID]uint64
 }
 
 // raftIDs converts replica ids to Raft node ids.

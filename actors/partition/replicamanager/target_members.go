@@ -40,12 +40,6 @@ const (
 // retryBarrier is the timer message that repeats a failed read barrier.
 type retryBarrier struct{}
 
-// readBarrier holds the groups whose leaders wait for a read barrier, with their terms.
-type readBarrier struct {
-	running map[wal.GroupID]uint64 // terms that began before the running barrier; nil if none runs
-	next    map[wal.GroupID]uint64
-}
-
 // targetMembers returns the target membership of a partition's Raft group. It omits the replicas being
 // removed: the group always adds the new replicas before it removes the old ones. validated is the last term
 // for which the local replica has passed a read barrier, or 0.
@@ -76,11 +70,8 @@ func (rs *reassignments) syncGroup(c *kit.Context, p image.Partition, local *hos
 		local.child.Tell(partition.SetMembers{Want: want})
 	}
 	m := local.replica.Members()
-	if needsBarrier(p, local.replica.Leadership(), m, local.validated) && rs.barrier.running[p.Group] != m.Term {
-		if rs.barrier.next == nil {
-			rs.barrier.next = make(map[wal.GroupID]uint64)
-		}
-		rs.barrier.next[p.Group] = m.Term
+	if needsBarrier(p, local.replica.Leadership(), m, local.validated) && rs.inBarrier[p.Group] != m.Term {
+		rs.nextBarrier[p.Group] = m.Term
 		rs.maybeStartBarrier(c)
 	}
 	rs.maybeComplete(c, p, local)
@@ -90,8 +81,8 @@ func (rs *reassignments) syncGroup(c *kit.Context, p image.Partition, local *hos
 }
 
 func (rs *reassignments) maybeStartBarrier(c *kit.Context) {
-	if b := &rs.barrier; b.running == nil && b.next != nil {
-		b.running, b.next = b.next, nil
+	if rs.inBarrier == nil && len(rs.nextBarrier) > 0 {
+		rs.inBarrier, rs.nextBarrier = rs.nextBarrier, map[wal.GroupID]uint64{}
 		rs.sendBarrier(c)
 	}
 }
@@ -109,12 +100,12 @@ func (rs *reassignments) onReadBarrier(c *kit.Context, m metadata.Submitted) {
 		rs.timers.After(c, barrierRetryAfter, retryBarrier{})
 		return
 	}
-	for id, term := range kit.InOrder(rs.barrier.running) {
+	for id, term := range kit.InOrder(rs.inBarrier) {
 		if p, local := rs.actors.assigned(id); local != nil {
 			local.validated = term
 			rs.syncGroup(c, p, local)
 		}
 	}
-	rs.barrier.running = nil
+	rs.inBarrier = nil
 	rs.maybeStartBarrier(c)
 }
