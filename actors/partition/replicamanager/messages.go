@@ -123,3 +123,13 @@ type Moved struct {
 	// leader that this node learns of, after the creation of the partition or after its own start.
 	Changed bool
 }
+
+// One of these bits in the token of a request says which part has sent it. The lower bits are a group id or a
+// counter. No two parts may share a bit, since the token also names the timer that waits for the reply.
+const (
+	recoveryToken = 1 << (63 - iota) // a quorum-loss check, to the controller or to another node
+	witnessToken                     // controller.AssignWitnesses
+	barrierToken                     // a read barrier
+	moveToken                        // a move between shards, to a WAL
+	confirmToken                     // group.Confirm
+)

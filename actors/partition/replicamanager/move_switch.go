@@ -42,8 +42,6 @@ const (
 const (
 	// switchTicks bounds each phase in which the replica is stopped and could start again.
 	switchTicks = 10
-	// moveToken marks the requests of moves to a WAL.
-	moveToken = 1 << 60
 	// moverPrefix begins the names of the movers.
 	moverPrefix = "mover-"
 )

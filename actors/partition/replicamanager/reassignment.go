@@ -18,9 +18,6 @@ import (
 // completeAfter is the delay before the completion of a reassignment is reported to the controller again.
 const completeAfter = time.Second
 
-// confirmToken is the token bit that marks the reply to a group.Confirm. The other bits are the group id.
-const confirmToken = 1 << 63
-
 // replyTimeout is well beyond the deadline of any request of the manager.
 const replyTimeout = 2 * time.Minute
 

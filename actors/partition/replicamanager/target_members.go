@@ -29,8 +29,6 @@ import (
 // to store it, and nodes of older versions would drop it.
 
 const (
-	// barrierToken marks the reply to a read barrier.
-	barrierToken = 1 << 61
 	// barrierTimeout is how long the controller has to answer a read barrier.
 	barrierTimeout = 5 * time.Second
 	// barrierRetryAfter is the delay before a read barrier that has failed is repeated.

@@ -78,10 +78,6 @@ type recovery struct {
 	needOperator map[string]struct{}     // partitions already logged as needing an operator
 }
 
-// recoveryToken is the token bit that marks replies to the requests of this file, from the controller and
-// from other nodes. Their other replies never have it.
-const recoveryToken = 1 << 63
-
 // onCheckRequest starts a check of the partitions of a broker, for a ForceRemove or for the question whether
 // other brokers have all the data of its old disk.
 func (r *recovery) onCheckRequest(c *kit.Context, request kit.Request, broker int32) {

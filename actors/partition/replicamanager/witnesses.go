@@ -35,8 +35,6 @@ const (
 	assignTimeout = 5 * time.Second
 	// replaceAfter is the least time between two replacements of a group's failed witness.
 	replaceAfter = 10 * time.Minute
-	// witnessToken marks the controller's replies to controller.AssignWitnesses.
-	witnessToken = 1 << 62
 )
 
 // checkWitnesses is the timer message that checks for released and failed witnesses.
