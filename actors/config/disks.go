@@ -7,10 +7,7 @@ import (
 	"strings"
 )
 
-const (
-	maxDisks         = 64
-	maxShardsPerDisk = 16
-)
+const maxDisks = 64
 
 // Disks returns the absolute paths of the node's directories: data_dir, and then the others of data_dirs.
 func (c *Config) Disks() []string {
@@ -54,7 +51,7 @@ func absolutePath(path string) string {
 }
 
 func (v validator) disks(c *Config) {
-	v.number("storage.shards", int64(c.Storage.Shards), 0, maxShardsPerDisk)
+	v.ranges("storage.shards")
 	disks := c.Disks()
 	if len(disks) > maxDisks {
 		v.found.add("", "data_dirs", fmt.Sprintf("has %d directories; at most %d can be", len(disks), maxDisks))

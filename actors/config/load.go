@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -224,7 +223,7 @@ func (c *Config) expandPaths(home string, found *problems) {
 		} else if !s.isPath {
 			continue
 		}
-		field := reflect.ValueOf(c).Elem().FieldByIndex(s.path)
+		field := s.field(c)
 		path, err := expand(field.String(), home)
 		if err != nil {
 			found.add("", s.Key, err.Error())

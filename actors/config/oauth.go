@@ -24,10 +24,10 @@ type OAuth struct {
 	Issuer       string        `toml:"issuer" scope:"cluster" help:"issuer that a token must name in its iss claim (sasl.oauthbearer.expected.issuer); further issuers are entries of [[issuers]], with the keys of this table"`
 	Audience     string        `toml:"audience" scope:"cluster" help:"accepted audiences, separated by commas; the aud claim of a token must include one of them (sasl.oauthbearer.expected.audience)"`
 	Scope        string        `toml:"scope" scope:"cluster" help:"scopes that an access token must all have, separated by commas"`
-	ClockSkew    time.Duration `toml:"clock_skew" scope:"cluster" default:"30s" help:"clock skew that is allowed between the token issuer and this node (sasl.oauthbearer.clock.skew.seconds)"`
+	ClockSkew    time.Duration `toml:"clock_skew" scope:"cluster" default:"30s" range:"0s.." help:"clock skew that is allowed between the token issuer and this node (sasl.oauthbearer.clock.skew.seconds)"`
 	SubjectClaim string        `toml:"subject_claim" scope:"cluster" default:"sub" help:"token claim with the name of the user (sasl.oauthbearer.sub.claim.name)"`
 	ScopeClaim   string        `toml:"scope_claim" scope:"cluster" default:"scope" help:"token claim with the scopes (sasl.oauthbearer.scope.claim.name)"`
-	Refresh      time.Duration `toml:"refresh" scope:"node" default:"1h" help:"how often the JWKS is refreshed (sasl.oauthbearer.jwks.endpoint.refresh.ms)"`
+	Refresh      time.Duration `toml:"refresh" scope:"node" default:"1h" range:"1s.." help:"how often the JWKS is refreshed (sasl.oauthbearer.jwks.endpoint.refresh.ms)"`
 
 	AllowNoAudience bool   `toml:"allow_no_audience" scope:"cluster" default:"false" help:"accept tokens that name no audience; tokens for other audiences are still refused"`
 	RequiredClaims  string `toml:"required_claims" scope:"cluster" help:"claims that every token must have, as NAME=VALUE separated by commas, such as hd=example.com"`
@@ -139,8 +139,13 @@ func (c *Config) completeIssuers(found *problems) (notes []string) {
 }
 
 func (o *OAuth) complete(table string, found *problems) {
-	validator{found}.duration(table+".clock_skew", o.ClockSkew, 0)
-	validator{found}.duration(table+".refresh", o.Refresh, time.Second)
+	v := validator{found, &Config{OAuth: *o}, map[string]bool{}}
+	for _, s := range settings {
+		if name, isOfIssuer := strings.CutPrefix(s.Key, oauthKey+"."); isOfIssuer {
+			s.Key = table + "." + name
+			v.checkRange(s)
+		}
+	}
 	if err := checkRequiredClaims(o.RequiredClaims); err != nil {
 		found.add("", table+".required_claims", err.Error())
 	}

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"math"
 	"strings"
 	"time"
 )
@@ -9,10 +8,10 @@ import (
 // Reconciler is the table [reconciler]: the settings of repair and balancing.
 type Reconciler struct {
 	AutomaticMoves string        `toml:"automatic_moves" scope:"cluster" is:"switch" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and a new cluster begins with on"`
-	RepairAfter    time.Duration `toml:"repair_after" scope:"cluster" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
-	DiskPercent    int32         `toml:"disk_percent" scope:"cluster" default:"80" help:"how full a disk may be, in percent, before replicas move to disks with room"`
-	MovesPerNode   int32         `toml:"moves_per_node" scope:"cluster" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
-	MoveRate       Size          `toml:"move_rate" scope:"node" default:"0" help:"limit on the bytes per second that this node sends, and that it receives, for the moves of the reconciler. With 0 the rate rises with the backlog and yields to producers; unlimited leaves only limits.catchup_rate"`
+	RepairAfter    time.Duration `toml:"repair_after" scope:"cluster" default:"15m" range:"1s.." help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
+	DiskPercent    int32         `toml:"disk_percent" scope:"cluster" default:"80" range:"10..100" help:"how full a disk may be, in percent, before replicas move to disks with room"`
+	MovesPerNode   int32         `toml:"moves_per_node" scope:"cluster" default:"16" range:"1..10000" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
+	MoveRate       Size          `toml:"move_rate" scope:"node" default:"0" range:"1KiB..,0,unlimited" help:"limit on the bytes per second that this node sends, and that it receives, for the moves of the reconciler. With 0 the rate rises with the backlog and yields to producers; unlimited leaves only limits.catchup_rate"`
 
 	MaintenanceOnStop bool `toml:"maintenance_on_stop" scope:"node" default:"false" help:"whether an orderly stop puts this node into maintenance until it is back and has caught up; a node that stays away is repaired after twice repair_after; the packages and the Helm chart set it"`
 }
@@ -32,10 +31,5 @@ func (v validator) reconciler(r *Reconciler) {
 	if _, set := r.Automatic(); !set && r.AutomaticMoves != "" {
 		v.oneOf("reconciler.automatic_moves", r.AutomaticMoves, []string{"on", "off"})
 	}
-	v.duration("reconciler.repair_after", r.RepairAfter, time.Second)
-	v.number("reconciler.disk_percent", int64(r.DiskPercent), 10, 100)
-	v.number("reconciler.moves_per_node", int64(r.MovesPerNode), 1, 10_000)
-	if r.MoveRate != 0 {
-		v.size("reconciler.move_rate", r.MoveRate, 1<<10, math.MaxInt64)
-	}
+	v.ranges("reconciler.")
 }

@@ -18,10 +18,10 @@ const defaultRegistryPort = "8081"
 type Registry struct {
 	Bind          string `toml:"bind" scope:"node" default:"off" flag:"--registry" help:"address of the schema registry: HOST, HOST:PORT, :PORT, on or off; the defaults are the host of the first Kafka listener and port 8081"`
 	Compatibility string `toml:"compatibility" scope:"cluster" default:"BACKWARD" help:"compatibility level that applies until one is set with the API"`
-	SchemaBytes   Size   `toml:"schema_bytes" scope:"node" default:"1MiB" help:"maximum size of a new schema, up to 16MiB; 0 takes the default"`
-	SchemaDepth   int32  `toml:"schema_depth" scope:"node" default:"100" help:"maximum nesting of brackets and braces in a new schema, up to 1000; 0 takes the default"`
-	References    int32  `toml:"references" scope:"node" default:"100" help:"maximum number of direct and indirect references of a new schema, up to 1000; 0 takes the default"`
-	Connections   int32  `toml:"connections" scope:"node" default:"1024" help:"maximum number of connections to the schema registry; a further one replaces the one that has been idle longest; 0 takes the default"`
+	SchemaBytes   Size   `toml:"schema_bytes" scope:"node" default:"1MiB" zero:"default" help:"maximum size of a new schema, up to 16MiB; 0 takes the default"`
+	SchemaDepth   int32  `toml:"schema_depth" scope:"node" default:"100" zero:"default" help:"maximum nesting of brackets and braces in a new schema, up to 1000; 0 takes the default"`
+	References    int32  `toml:"references" scope:"node" default:"100" zero:"default" help:"maximum number of direct and indirect references of a new schema, up to 1000; 0 takes the default"`
+	Connections   int32  `toml:"connections" scope:"node" default:"1024" range:"1..100000" zero:"default" help:"maximum number of connections to the schema registry; a further one replaces the one that has been idle longest; 0 takes the default"`
 
 	TLS RegistryTLS `toml:"tls"`
 }
@@ -75,20 +75,15 @@ func (c *Config) completeRegistry(found *problems) {
 }
 
 func (v validator) registry(r *Registry) {
-	defaults := defaults.Registry
-	r.SchemaBytes = cmp.Or(r.SchemaBytes, defaults.SchemaBytes)
-	r.SchemaDepth = cmp.Or(r.SchemaDepth, defaults.SchemaDepth)
-	r.References = cmp.Or(r.References, defaults.References)
-	r.Connections = cmp.Or(r.Connections, defaults.Connections)
-	if level, err := schema.ParseLevel(cmp.Or(r.Compatibility, defaults.Compatibility)); err != nil {
+	if level, err := schema.ParseLevel(cmp.Or(r.Compatibility, defaults.Registry.Compatibility)); err != nil {
 		v.found.add("", "registry.compatibility", err.Error())
 	} else {
 		r.Compatibility = string(level)
 	}
-	v.size("registry.schema_bytes", r.SchemaBytes, 1, Size(schema.MaxLimits.Bytes))
-	v.number("registry.schema_depth", int64(r.SchemaDepth), 1, int64(schema.MaxLimits.Depth))
-	v.number("registry.references", int64(r.References), 1, int64(schema.MaxLimits.References))
-	v.number("registry.connections", int64(r.Connections), 1, 100_000)
+	v.between("registry.schema_bytes", "size", int64(r.SchemaBytes), 1, int64(schema.MaxLimits.Bytes))
+	v.between("registry.schema_depth", "number", int64(r.SchemaDepth), 1, int64(schema.MaxLimits.Depth))
+	v.between("registry.references", "number", int64(r.References), 1, int64(schema.MaxLimits.References))
+	v.ranges("registry.")
 	v.httpTLS("registry.tls.", (*AdminTLS)(&r.TLS))
 }
 

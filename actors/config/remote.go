@@ -2,30 +2,18 @@ package config
 
 import (
 	"cmp"
-	"math"
 	"net"
 	"net/url"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/chronik-go/chronik/storage/bucket"
 )
 
-// smallestCache is enough for the chunks that a few consumers are reading, and for their read-ahead.
-const smallestCache = 32 << 20
-
 // remote checks [remote]. No reason quotes a URL, which may have a password.
 func (v validator) remote(r *Remote, dataDir string) {
 	r.fillIn()
-	v.size("remote.cache_bytes", r.CacheBytes, smallestCache, math.MaxInt64)
-	v.duration("remote.lag", r.Lag, time.Millisecond)
-	v.duration("remote.grace", r.Grace, time.Millisecond)
-	v.duration("remote.backup_interval", r.BackupInterval, time.Millisecond)
-	v.duration("remote.backup_retention", r.BackupRetention, time.Millisecond)
-	v.number("remote.backup_keep_last", int64(r.BackupKeepLast), 1, math.MaxInt32)
-	v.duration("remote.verify_interval", r.VerifyInterval, time.Second)
-	v.size("remote.verify_bytes", r.VerifyBytes, 1, math.MaxInt64)
+	v.ranges("remote.")
 	v.oneOf("remote.backup_topics", r.BackupTopics, []string{"compacted", "all", "none"})
 	if r.URL == "" {
 		if r.BackupTopics == "all" {
@@ -55,14 +43,6 @@ func (v validator) remote(r *Remote, dataDir string) {
 // fillIn gives the defaults to programs that build a Config without this section, or with only a URL.
 func (r *Remote) fillIn() {
 	usual := Default().Remote
-	r.CacheBytes = cmp.Or(r.CacheBytes, usual.CacheBytes)
-	r.Lag = cmp.Or(r.Lag, usual.Lag)
-	r.Grace = cmp.Or(r.Grace, usual.Grace)
-	r.BackupInterval = cmp.Or(r.BackupInterval, usual.BackupInterval)
-	r.BackupRetention = cmp.Or(r.BackupRetention, usual.BackupRetention)
-	r.BackupKeepLast = cmp.Or(r.BackupKeepLast, usual.BackupKeepLast)
-	r.VerifyInterval = cmp.Or(r.VerifyInterval, usual.VerifyInterval)
-	r.VerifyBytes = cmp.Or(r.VerifyBytes, usual.VerifyBytes)
 	r.BackupTopics = keyword(r.BackupTopics, usual.BackupTopics)
 	r.Addressing = keyword(r.Addressing, usual.Addressing)
 	r.Encryption = keyword(r.Encryption, usual.Encryption)

@@ -26,7 +26,7 @@ func (c *Config) Get(key string) string {
 	if !known {
 		return ""
 	}
-	field := reflect.ValueOf(c).Elem().FieldByIndex(s.path)
+	field := s.field(c)
 	if field.Kind() == reflect.String {
 		return field.String()
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +27,7 @@ type Setting struct {
 	// Scope is NodeScope or ClusterScope.
 	Scope string
 
+	tag      reflect.StructTag
 	path     []int // of the field, for reflect
 	isPath   bool  // the text names a file or a folder
 	isPaths  bool  // the text names folders, separated by commas; it takes a TOML array too
@@ -71,8 +71,8 @@ func describe(t reflect.Type, path []int, prefix string) []Setting {
 func setting(field reflect.StructField, key string, path []int) Setting {
 	s := Setting{
 		Key: key, Kind: kindOf(field.Type), Default: field.Tag.Get("default"),
-		Flag: field.Tag.Get("flag"), Help: field.Tag.Get("help"), Scope: field.Tag.Get("scope"), path: path,
-		isPath: field.Tag.Get("is") == "path", isSecret: field.Tag.Get("is") == "secret",
+		Flag: field.Tag.Get("flag"), Help: field.Tag.Get("help"), Scope: field.Tag.Get("scope"), tag: field.Tag,
+		path: path, isPath: field.Tag.Get("is") == "path", isSecret: field.Tag.Get("is") == "secret",
 	}
 	s.isSwitch, s.isPaths = field.Tag.Get("is") == "switch", field.Tag.Get("is") == "paths"
 	s.Env = []string{"CHRONIK_" + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))}
@@ -114,12 +114,16 @@ const (
 	firstUserKey = "access.first_user"
 )
 
+func (s Setting) field(c *Config) reflect.Value {
+	return reflect.ValueOf(c).Elem().FieldByIndex(s.path)
+}
+
 // set parses text into the setting's field.
 func (s Setting) set(c *Config, text string) error {
 	if s.Key == dataDirKey {
 		c.dataDirWritten = text
 	}
-	field := reflect.ValueOf(c).Elem().FieldByIndex(s.path)
+	field := s.field(c)
 	switch {
 	case s.Key == firstUserKey: // blanks behind it belong to the password, which people type again as it is
 		return setSecret(field, strings.TrimRight(strings.TrimLeftFunc(text, invisible), "\r\n"))
@@ -127,7 +131,7 @@ func (s Setting) set(c *Config, text string) error {
 		return setSecret(field, trim(text))
 	}
 	err := setField(field, s.Kind, clean(text))
-	if err != nil && slices.Contains(mayBeUnlimited, s.Key) {
+	if err != nil && s.mayBeUnlimited() {
 		return fmt.Errorf("%w, or %s", err, unlimitedWord)
 	}
 	return err

@@ -5,41 +5,20 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 )
 
 var logLevels = []string{"trace", "debug", "info", "warn", "error"}
 
-// mayBeUnlimited lists the sizes and durations that accept Unlimited.
-var mayBeUnlimited = []string{
-	"limits.exit_after_hang", "log.compaction_rate",
-	"access.reauthenticate", "limits.hold_time", "limits.idle_time", "log.retention_bytes",
-	"log.retention_time", "log.segment_time", "reconciler.move_rate", "remote.backup_interval",
-	"remote.backup_retention", "remote.verify_bytes", "remote.verify_interval",
-	"remote.lag", "storage.place_bytes", "storage.scrub_rate", "storage.sort_rate",
-}
+const longestRack = 255
 
-// minPeerSilence is the minimum of limits.peer_silence. It leaves a live node the time for two heartbeats.
-const minPeerSilence = 300 * time.Millisecond
-
-// Sizes below these leave no room to work.
-const (
-	smallestSegment   = 14 // Kafka's own bound: the smallest batch header it can hold
-	smallestWALFile   = 1 << 20
-	smallestRequest   = 1 << 10
-	smallestQueue     = 1 << 20
-	largestRequest    = math.MaxInt32 // a frame's length is a signed 32-bit number
-	largestPartitions = 1_000_000
-	largestOffsets    = 10_000 // partitions of __consumer_offsets, and of __transaction_state
-	longestRack       = 255
-)
-
-// validate checks every setting by itself and against the others.
+// validate checks every setting by itself and against the others. The calls of ranges and rangesThrough only
+// decide where the problems of a setting stand in the list, so a new setting needs none.
 func (c *Config) validate(found *problems) {
-	v := validator{found}
-	v.number("node_id", int64(c.NodeID), 0, math.MaxInt32)
+	c.fillZeros()
+	v := validator{found, c, map[string]bool{}}
+	v.ranges("node_id")
 	if c.LogLevel = keyword(c.LogLevel, ""); c.LogLevel == "warning" {
 		c.LogLevel = "warn"
 	}
@@ -50,14 +29,13 @@ func (c *Config) validate(found *problems) {
 	if c.DataDir == "" {
 		v.found.add("", "data_dir", "is empty; name a folder")
 	}
-	v.number("advertise.kafka_port", int64(c.Advertise.KafkaPort), 0, math.MaxUint16)
+	v.ranges("advertise.")
 	v.replication(c)
 	v.peerTLS(c.PeerTLS)
 	v.peerSecret(c)
-	v.number("topics.partitions", int64(c.Topics.Partitions), 1, largestPartitions)
-	v.log(&c.Log)
-	v.groups(c)
-	v.transactions(c)
+	v.ranges("topics.", "log.")
+	v.groups(&c.Groups)
+	v.ranges("transactions.")
 	v.access(&c.Access)
 	v.clientMetrics(&c.ClientMetrics)
 	v.httpTLS("admin.tls.", &c.Admin.TLS)
@@ -69,11 +47,18 @@ func (c *Config) validate(found *problems) {
 	v.storage(&c.Storage)
 	v.disks(c)
 	v.remote(&c.Remote, c.DataDir)
-	v.size("memory.limit", c.Memory.Limit, 0, math.MaxInt64)
-	v.number("memory.gc_percent", int64(c.Memory.GCPercent), 10, 10_000)
+	for _, s := range settings {
+		if !strings.HasPrefix(s.Key, oauthKey+".") { // OAuth.complete checks these for each issuer.
+			v.checkRange(s)
+		}
+	}
 }
 
-type validator struct{ found *problems }
+type validator struct {
+	found   *problems
+	config  *Config
+	checked map[string]bool // the keys whose ranges have been checked
+}
 
 func (v validator) replication(c *Config) {
 	nodes := c.maxReplication()
@@ -85,8 +70,7 @@ func (v validator) replication(c *Config) {
 		v.found.add("", "min_insync_replicas",
 			fmt.Sprintf("%d is more than replication_factor, %d", c.MinInsyncReplicas, c.ReplicationFactor))
 	}
-	v.number("replication_factor", int64(c.ReplicationFactor), 1, math.MaxInt16)
-	v.number("min_insync_replicas", int64(c.MinInsyncReplicas), 1, math.MaxInt16)
+	v.ranges("replication_factor", "min_insync_replicas")
 }
 
 // peerTLS accepts all three files or none: with only some of them the links would silently be unencrypted.
@@ -113,55 +97,11 @@ func (v validator) peerSecret(c *Config) {
 	}
 }
 
-func (v validator) log(l *Log) {
-	v.size("log.segment_bytes", l.SegmentBytes, smallestSegment, math.MaxInt32)
-	v.duration("log.segment_time", l.SegmentTime, time.Millisecond)
-	v.size("log.retention_bytes", l.RetentionBytes, 0, math.MaxInt64)
-	v.duration("log.retention_time", l.RetentionTime, time.Millisecond)
-	v.duration("log.retention_check_interval", l.RetentionCheckInterval, time.Millisecond)
-	v.duration("log.producer_expiration", l.ProducerExpiration, time.Millisecond)
-	if most := math.MaxInt32 * time.Millisecond; l.ProducerExpiration > most { // Kafka's is an int32
-		v.found.add("", "log.producer_expiration", fmt.Sprintf("%s is longer than %s", l.ProducerExpiration, most))
-	}
-	v.duration("log.compaction_check_interval", l.CompactionCheckInterval, time.Millisecond)
-	if l.CompactionRate != 0 {
-		v.size("log.compaction_rate", l.CompactionRate, smallestSegment, math.MaxInt64)
-	}
-	v.number("log.compaction_threads", int64(l.CompactionThreads), 0, math.MaxInt32)
-	v.size("log.compaction_memory", l.CompactionMemory, smallestSegment, math.MaxInt64)
-	v.size("log.max_message_bytes", l.MaxMessageBytes, 0, math.MaxInt32)
-	v.size("log.index_interval_bytes", l.IndexIntervalBytes, 0, math.MaxInt32)
-	v.size("log.index_bytes", l.IndexBytes, 4, math.MaxInt32)
-}
-
-func (v validator) transactions(c *Config) {
-	t := &c.Transactions
-	v.number("transactions.state_partitions", int64(t.StatePartitions), 1, largestOffsets)
-	v.number("transactions.state_replication_factor", int64(t.StateReplication), 1, int64(c.maxReplication()))
-	v.duration("transactions.max_time", t.MaxTime, time.Millisecond)
-	v.duration("transactions.id_expiration", t.IDExpiration, time.Millisecond)
-	v.duration("transactions.abort_check_interval", t.AbortCheckInterval, time.Millisecond)
-	v.duration("transactions.expiry_check_interval", t.ExpiryCheckInterval, time.Millisecond)
-}
-
-func (v validator) groups(c *Config) {
-	g := &c.Groups
-	v.number("groups.offsets_partitions", int64(g.OffsetsPartitions), 1, largestOffsets)
-	v.number("groups.offsets_replication_factor", int64(g.OffsetsReplication), 1, int64(c.maxReplication()))
-	v.duration("groups.offsets_retention", g.OffsetsRetention, time.Minute)
-	v.duration("groups.retention_check_interval", g.RetentionCheckInterval, time.Millisecond)
-	v.size("groups.offset_metadata_bytes", g.OffsetMetadataBytes, 0, math.MaxInt16)
-	v.duration("groups.initial_rebalance_delay", g.InitialRebalanceDelay, 0)
-	v.duration("groups.min_session_time", g.MinSessionTime, time.Millisecond)
-	v.duration("groups.max_session_time", g.MaxSessionTime, g.MinSessionTime)
-	v.number("groups.max_size", int64(g.MaxSize), 1, math.MaxInt32)
-	v.duration("groups.consumer_heartbeat_interval", g.ConsumerHeartbeat, time.Millisecond)
-	v.duration("groups.consumer_session_time", g.ConsumerSessionTime, g.ConsumerHeartbeat+1)
-	v.duration("groups.consumer_min_session_time", g.ConsumerMinSession, time.Millisecond)
-	v.duration("groups.consumer_max_session_time", g.ConsumerMaxSession, g.ConsumerMinSession)
-	v.duration("groups.consumer_min_heartbeat_interval", g.ConsumerMinHeartbeat, time.Millisecond)
-	v.duration("groups.consumer_max_heartbeat_interval", g.ConsumerMaxHeartbeat, g.ConsumerMinHeartbeat)
-	v.number("groups.consumer_max_size", int64(g.ConsumerMaxSize), 1, math.MaxInt32)
+func (v validator) groups(g *Groups) {
+	v.rangesThrough("groups.consumer_heartbeat_interval")
+	v.between("groups.consumer_session_time", "duration",
+		int64(g.ConsumerSessionTime), int64(g.ConsumerHeartbeat+1), math.MaxInt64)
+	v.ranges("groups.")
 	assignors := strings.Split(g.ConsumerAssignors, ",")
 	for i, name := range assignors {
 		assignors[i] = keyword(name, "")
@@ -185,10 +125,7 @@ func (v validator) access(a *Access) {
 	case strings.ContainsAny(name[:1], "\"'"): // of an env file: the user could not be renamed
 		v.found.add("", "access.first_user", "begins with a quote; leave out the quotes around NAME:PASSWORD")
 	}
-	if a.Reauthenticate == 0 { // a program has built Access without this field
-		a.Reauthenticate = Unlimited
-	}
-	v.duration("access.reauthenticate", a.Reauthenticate, time.Second)
+	v.ranges("access.")
 }
 
 // httpTLS checks the TLS settings of an HTTP listener, whose keys begin with prefix.
@@ -206,34 +143,10 @@ func (v validator) httpTLS(prefix string, t *AdminTLS) {
 
 func (v validator) limits(c *Config) {
 	l := &c.Limits
-	v.number("limits.connections", int64(l.Connections), 1, math.MaxInt32)
-	v.duration("limits.idle_time", l.IdleTime, time.Second)
-	v.duration("limits.stall_time", l.StallTime, 100*time.Millisecond)
-	v.size("limits.request_bytes", l.RequestBytes, smallestRequest, largestRequest)
-	v.size("limits.request_memory", l.RequestMemory, smallestRequest, math.MaxInt64)
-	v.size("limits.connection_memory", l.ConnectionMemory, smallestRequest, math.MaxInt64)
-	v.number("limits.produce_burst", int64(l.ProduceBurst), 1, 1000)
-	v.number("limits.pipeline", int64(l.Pipeline), 1, 100_000)
-	v.duration("limits.produce_time", l.ProduceTime, time.Millisecond)
-	v.duration("limits.request_time", l.RequestTime, time.Millisecond)
-	v.size("limits.fetch_bytes", l.FetchBytes, 1<<10, math.MaxInt32)
-	v.number("limits.fetch_sessions", int64(l.FetchSessions), 0, math.MaxInt32)
-	v.duration("limits.hold_time", l.HoldTime, 10*time.Millisecond)
-	v.duration("limits.hang_time", l.HangTime, time.Second)
-	v.duration("limits.exit_after_hang", l.ExitAfterHang, time.Second)
-	v.duration("limits.drain_time", l.DrainTime, 0)
-	v.size("limits.peer_queue", l.PeerQueue, smallestQueue, math.MaxInt64)
-	v.number("limits.peer_connections", int64(l.PeerConnections), 0, 64)
-	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence)
-	v.size("limits.catchup_rate", l.CatchupRate, smallestQueue, math.MaxInt64)
-	v.number("limits.catchups", int64(l.Catchups), 1, 1000)
-	if l.StateMemory != 0 && l.StateMemory != Unlimited {
-		v.size("limits.state_memory", l.StateMemory, 1<<20, math.MaxInt64)
-	}
-	v.size("limits.raft_tail_memory", l.RaftTailMemory, 0, math.MaxInt64)
-	if l.Workers != 0 {
-		v.number("limits.workers", int64(l.Workers), 16, 4096)
-	}
+	v.rangesThrough("limits.fetch_sessions")
+	v.ranges("limits.hold_time", "limits.hang_time", "limits.exit_after_hang", "limits.drain_time")
+	v.rangesThrough("limits.catchups")
+	v.ranges("limits.state_memory", "limits.")
 	if c.Bind.Raft != "" { // a batch that never fits the queue would never reach the other replicas
 		v.atMost("log.max_message_bytes", c.Log.MaxMessageBytes, "limits.peer_queue", l.PeerQueue)
 	}
@@ -242,40 +155,10 @@ func (v validator) limits(c *Config) {
 }
 
 func (v validator) storage(s *Storage) {
-	v.size("storage.wal_file_bytes", s.WALFileBytes, smallestWALFile, math.MaxInt32)
-	v.size("storage.checkpoint_bytes", s.CheckpointBytes, smallestWALFile, math.MaxInt64)
-	v.size("storage.place_bytes", s.PlaceBytes, 0, math.MaxInt64)
-	v.size("storage.sort_rate", s.SortRate, 0, math.MaxInt64)
-	v.duration("storage.sort_after", s.SortAfter, 0)
-	v.duration("storage.erase_after", s.EraseAfter, 0)
-	v.duration("storage.scrub_interval", s.ScrubInterval, 0)
-	v.size("storage.scrub_rate", s.ScrubRate, 0, math.MaxInt64)
-	v.size("storage.reserve_bytes", s.ReserveBytes, 0, math.MaxInt64)
+	v.rangesThrough("storage.place_bytes")
+	v.ranges("storage.sort_rate", "storage.sort_after", "storage.erase_after", "storage.scrub_")
+	v.ranges("storage.reserve_bytes")
 	v.atMost("storage.wal_file_bytes", s.WALFileBytes, "storage.checkpoint_bytes", s.CheckpointBytes)
-}
-
-func (v validator) number(key string, got, least, most int64) {
-	if got < least || got > most {
-		v.found.add("", key, fmt.Sprintf("%d is not between %d and %d", got, least, most))
-	}
-}
-
-func (v validator) size(key string, got, least, most Size) {
-	if got == Unlimited && slices.Contains(mayBeUnlimited, key) {
-		return
-	}
-	if got < least || got > most {
-		v.found.add("", key, fmt.Sprintf("%s is not between %d and %d bytes", got, int64(least), int64(most)))
-	}
-}
-
-func (v validator) duration(key string, got, least time.Duration) {
-	switch {
-	case got == Unlimited && !slices.Contains(mayBeUnlimited, key):
-		v.found.add("", key, "cannot be unlimited")
-	case got != Unlimited && got < least:
-		v.found.add("", key, fmt.Sprintf("%s is shorter than %s", got, least))
-	}
 }
 
 func (v validator) atMost(key string, got Size, otherKey string, other Size) {
