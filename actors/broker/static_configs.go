@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/config/settingtags"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
@@ -35,14 +36,9 @@ func staticConfigs(c config.Config) map[string]string {
 		}
 		return value == standard && !slices.Contains(alwaysStatic, name)
 	})
-	for _, one := range []struct{ key, name string }{
-		{"replication_factor", kafka.DefaultReplicationFactor},
-		{"min_insync_replicas", kafka.MinInsyncReplicas},
-		{"groups.offsets_replication_factor", kafka.OffsetsReplication},
-		{"transactions.state_replication_factor", kafka.TransactionsReplication},
-	} {
-		if c.GrowsWithCluster(one.key) || one.name == kafka.MinInsyncReplicas && c.DefaultsMinInsync() {
-			static[kafka.Unconfigured] += one.name + " "
+	for _, s := range settingtags.All {
+		if c.GrowsWithCluster(s.Key) || s.Kafka == kafka.MinInsyncReplicas && c.DefaultsMinInsync() {
+			static[kafka.Unconfigured] += s.Kafka + " "
 		}
 	}
 	return static
@@ -55,57 +51,26 @@ var alwaysStatic = []string{
 
 // brokerConfigs translates a configuration into Kafka's broker configs. Both sides write "no bound" as -1.
 func brokerConfigs(c config.Config) map[string]string {
-	number := strconv.Itoa(int(c.NodeID))
-	configs := map[string]string{
-		kafka.BrokerID:                   number,
-		kafka.NodeID:                     number,
-		kafka.Listeners:                  addressList(c, func(l config.Listener) string { return l.Bind }),
-		kafka.AdvertisedListeners:        addressList(c, func(l config.Listener) string { return l.Advertise }),
-		kafka.LogDirs:                    strings.Join(c.Disks(), ","),
-		kafka.MaxConnections:             strconv.Itoa(int(c.Limits.Connections)),
-		kafka.ConnectionsMaxIdle:         millis(c.Limits.IdleTime),
-		kafka.SocketRequestMaxBytes:      size(c.Limits.RequestBytes),
-		kafka.QueuedMaxRequestBytes:      size(c.Limits.RequestMemory),
-		kafka.FetchMaxBytes:              size(c.Limits.FetchBytes),
-		kafka.FetchSessionSlots:          strconv.Itoa(int(c.Limits.FetchSessions)),
-		kafka.RetentionCheckInterval:     millis(c.Log.RetentionCheckInterval),
-		kafka.CleanerBackoff:             millis(c.Log.CompactionCheckInterval),
-		kafka.CleanerKeyBytes:            size(c.Log.CompactionMemory),
-		kafka.ConsumerAssignors:          c.Groups.ConsumerAssignors,
-		kafka.ConsumerHeartbeat:          millis(c.Groups.ConsumerHeartbeat),
-		kafka.ConsumerMaxSize:            strconv.Itoa(int(c.Groups.ConsumerMaxSize)),
-		kafka.ConsumerMigration:          c.Groups.ConsumerMigration,
-		kafka.ConsumerSession:            millis(c.Groups.ConsumerSessionTime),
-		kafka.ConsumerMinSession:         millis(c.Groups.ConsumerMinSession),
-		kafka.ConsumerMaxSession:         millis(c.Groups.ConsumerMaxSession),
-		kafka.ConsumerMinHeartbeat:       millis(c.Groups.ConsumerMinHeartbeat),
-		kafka.ConsumerMaxHeartbeat:       millis(c.Groups.ConsumerMaxHeartbeat),
-		kafka.GroupInitialDelay:          millis(c.Groups.InitialRebalanceDelay),
-		kafka.GroupMaxSession:            millis(c.Groups.MaxSessionTime),
-		kafka.GroupMaxSize:               strconv.Itoa(int(c.Groups.MaxSize)),
-		kafka.GroupMinSession:            millis(c.Groups.MinSessionTime),
-		kafka.OffsetMetadataMaxBytes:     size(c.Groups.OffsetMetadataBytes),
-		kafka.OffsetsCheckInterval:       millis(c.Groups.RetentionCheckInterval),
-		kafka.TransactionsAbortInterval:  millis(c.Transactions.AbortCheckInterval),
-		kafka.TransactionsExpiryInterval: millis(c.Transactions.ExpiryCheckInterval),
-		kafka.TransactionsMaxTimeout:     millis(c.Transactions.MaxTime),
-		"log.index.interval.bytes":       size(c.Log.IndexIntervalBytes),
-		"log.index.size.max.bytes":       size(c.Log.IndexBytes),
+	configs := policy.KafkaConfigs(&c)
+	for _, s := range settingtags.All {
+		if s.Kafka != "" && s.Scope == config.NodeScope {
+			configs[s.Kafka] = s.ToKafka(c.Get(s.Key))
+		}
 	}
-	maps.Copy(configs, policy.KafkaConfigs(&c))
-	if rate := c.Log.CompactionRate; rate > 0 {
-		configs[kafka.CleanerRate] = size(rate)
-	} else if rate == config.Unlimited {
-		configs[kafka.CleanerRate] = size(math.MaxInt64)
+	configs[kafka.BrokerID] = configs[kafka.NodeID]
+	configs[kafka.Listeners] = addressList(c, func(l config.Listener) string { return l.Bind })
+	configs[kafka.AdvertisedListeners] = addressList(c, func(l config.Listener) string { return l.Advertise })
+	configs[kafka.LogDirs] = strings.Join(c.Disks(), ",")
+	if c.Log.CompactionRate == 0 { // The rate adapts, which Kafka has no value for.
+		delete(configs, kafka.CleanerRate)
+	} else if c.Log.CompactionRate == config.Unlimited {
+		configs[kafka.CleanerRate] = strconv.FormatInt(math.MaxInt64, 10)
 	}
-	if c.Log.CompactionThreads > 0 {
-		configs[kafka.CleanerThreads] = strconv.Itoa(int(c.Log.CompactionThreads))
+	if c.Log.CompactionThreads == 0 {
+		delete(configs, kafka.CleanerThreads)
 	}
 	if c.Remote.URL != "" {
 		configs[kafka.RemoteSystem] = "true"
-	}
-	if c.Rack != "" {
-		configs[kafka.BrokerRack] = c.Rack
 	}
 	return configs
 }
@@ -145,13 +110,4 @@ func paceOf(configs kafka.Layers) cleaner.Pace {
 		pace.Rate = int64(min(configs.BrokerFloat(kafka.CleanerRate), math.MaxInt64/2))
 	}
 	return pace
-}
-
-func size(s config.Size) string { return strconv.FormatInt(int64(s), 10) }
-
-func millis(d time.Duration) string {
-	if d == config.Unlimited {
-		return "-1"
-	}
-	return strconv.FormatInt(d.Milliseconds(), 10)
 }

@@ -1,6 +1,7 @@
 // Package config defines, loads and validates the settings of a node. The struct Config has all of them. Its
 // field tags give the TOML key, the default, the range, the environment variables, the flag and the help text
-// of each setting. The tables in docs/reference/settings.md are generated from these tags.
+// of each setting. The tables in docs/reference/settings.md are generated from these tags. Package
+// settingtags describes the further tags.
 //
 // A program that embeds a node starts from Default and sets fields. chronik-server calls Load, which takes
 // each value from, in rising precedence, the default, the TOML file, the environment and the command line.

@@ -19,21 +19,21 @@ const maxIssuers = 100
 // OAuth describes an issuer of tokens, for OAUTHBEARER and for single sign-on to the console. It is the table
 // [oauth], and each entry of [[issuers]]. A program starts an entry from Default().OAuth.
 type OAuth struct {
-	JWKS         string        `toml:"jwks" scope:"node" help:"file or URL of the JWKS that verifies OAuth tokens; empty: it is found by OpenID discovery at the issuer (sasl.oauthbearer.jwks.endpoint.url)"`
+	JWKS         string        `toml:"jwks" scope:"node" property:"sasl.oauthbearer.jwks.endpoint.url" help:"file or URL of the JWKS that verifies OAuth tokens; empty: it is found by OpenID discovery at the issuer (sasl.oauthbearer.jwks.endpoint.url)"`
 	CA           string        `toml:"ca" scope:"node" is:"path" help:"PEM file with the CA of the OAuth provider's certificate, trusted in addition to the system's CAs"`
-	Issuer       string        `toml:"issuer" scope:"cluster" help:"issuer that a token must name in its iss claim (sasl.oauthbearer.expected.issuer); further issuers are entries of [[issuers]], with the keys of this table"`
-	Audience     string        `toml:"audience" scope:"cluster" help:"accepted audiences, separated by commas; the aud claim of a token must include one of them (sasl.oauthbearer.expected.audience)"`
-	Scope        string        `toml:"scope" scope:"cluster" help:"scopes that an access token must all have, separated by commas"`
-	ClockSkew    time.Duration `toml:"clock_skew" scope:"cluster" default:"30s" range:"0s.." help:"clock skew that is allowed between the token issuer and this node (sasl.oauthbearer.clock.skew.seconds)"`
-	SubjectClaim string        `toml:"subject_claim" scope:"cluster" default:"sub" help:"token claim with the name of the user (sasl.oauthbearer.sub.claim.name)"`
-	ScopeClaim   string        `toml:"scope_claim" scope:"cluster" default:"scope" help:"token claim with the scopes (sasl.oauthbearer.scope.claim.name)"`
-	Refresh      time.Duration `toml:"refresh" scope:"node" default:"1h" range:"1s.." help:"how often the JWKS is refreshed (sasl.oauthbearer.jwks.endpoint.refresh.ms)"`
+	Issuer       string        `toml:"issuer" scope:"cluster" property:"sasl.oauthbearer.expected.issuer" help:"issuer that a token must name in its iss claim (sasl.oauthbearer.expected.issuer); further issuers are entries of [[issuers]], with the keys of this table"`
+	Audience     string        `toml:"audience" scope:"cluster" stricter:"intersection" separator:"," property:"sasl.oauthbearer.expected.audience" help:"accepted audiences, separated by commas; the aud claim of a token must include one of them (sasl.oauthbearer.expected.audience)"`
+	Scope        string        `toml:"scope" scope:"cluster" stricter:"union" separator:"," help:"scopes that an access token must all have, separated by commas"`
+	ClockSkew    time.Duration `toml:"clock_skew" scope:"cluster" default:"30s" range:"0s.." stricter:"lower" property:"sasl.oauthbearer.clock.skew.seconds" help:"clock skew that is allowed between the token issuer and this node (sasl.oauthbearer.clock.skew.seconds)"`
+	SubjectClaim string        `toml:"subject_claim" scope:"cluster" default:"sub" stricter:"none" property:"sasl.oauthbearer.sub.claim.name" help:"token claim with the name of the user (sasl.oauthbearer.sub.claim.name)"`
+	ScopeClaim   string        `toml:"scope_claim" scope:"cluster" default:"scope" stricter:"none" property:"sasl.oauthbearer.scope.claim.name" help:"token claim with the scopes (sasl.oauthbearer.scope.claim.name)"`
+	Refresh      time.Duration `toml:"refresh" scope:"node" default:"1h" range:"1s.." property:"sasl.oauthbearer.jwks.endpoint.refresh.ms" help:"how often the JWKS is refreshed (sasl.oauthbearer.jwks.endpoint.refresh.ms)"`
 
-	AllowNoAudience bool   `toml:"allow_no_audience" scope:"cluster" default:"false" help:"accept tokens that name no audience; tokens for other audiences are still refused"`
-	RequiredClaims  string `toml:"required_claims" scope:"cluster" help:"claims that every token must have, as NAME=VALUE separated by commas, such as hd=example.com"`
-	GroupsClaim     string `toml:"groups_claim" scope:"cluster" help:"token claim with the groups of the user, such as groups or realm_access.roles; empty: tokens name no groups"`
-	UserPrefix      string `toml:"user_prefix" scope:"cluster" help:"prefix for the user names of this issuer, to tell them from those of other issuers and from users with passwords"`
-	GroupPrefix     string `toml:"group_prefix" scope:"cluster" help:"prefix for the group names of this issuer, to tell them from other groups"`
+	AllowNoAudience bool   `toml:"allow_no_audience" scope:"cluster" default:"false" stricter:"false" help:"accept tokens that name no audience; tokens for other audiences are still refused"`
+	RequiredClaims  string `toml:"required_claims" scope:"cluster" stricter:"union" separator:"," help:"claims that every token must have, as NAME=VALUE separated by commas, such as hd=example.com"`
+	GroupsClaim     string `toml:"groups_claim" scope:"cluster" stricter:"none" help:"token claim with the groups of the user, such as groups or realm_access.roles; empty: tokens name no groups"`
+	UserPrefix      string `toml:"user_prefix" scope:"cluster" stricter:"none" help:"prefix for the user names of this issuer, to tell them from those of other issuers and from users with passwords"`
+	GroupPrefix     string `toml:"group_prefix" scope:"cluster" stricter:"none" help:"prefix for the group names of this issuer, to tell them from other groups"`
 
 	ClientID     string `toml:"client_id" scope:"node" help:"OAuth client id of the console at the provider; setting it enables single sign-on"`
 	ClientSecret string `toml:"client_secret" scope:"node" is:"secret" help:"OAuth client secret that belongs to client_id; empty for a public client"`

@@ -17,7 +17,7 @@ const defaultRegistryPort = "8081"
 // Registry is the table [registry]: the settings of the built-in schema registry. The zero value means off.
 type Registry struct {
 	Bind          string `toml:"bind" scope:"node" default:"off" flag:"--registry" help:"address of the schema registry: HOST, HOST:PORT, :PORT, on or off; the defaults are the host of the first Kafka listener and port 8081"`
-	Compatibility string `toml:"compatibility" scope:"cluster" default:"BACKWARD" help:"compatibility level that applies until one is set with the API"`
+	Compatibility string `toml:"compatibility" scope:"cluster" default:"BACKWARD" stricter:"none" help:"compatibility level that applies until one is set with the API"`
 	SchemaBytes   Size   `toml:"schema_bytes" scope:"node" default:"1MiB" zero:"default" help:"maximum size of a new schema, up to 16MiB; 0 takes the default"`
 	SchemaDepth   int32  `toml:"schema_depth" scope:"node" default:"100" zero:"default" help:"maximum nesting of brackets and braces in a new schema, up to 1000; 0 takes the default"`
 	References    int32  `toml:"references" scope:"node" default:"100" zero:"default" help:"maximum number of direct and indirect references of a new schema, up to 1000; 0 takes the default"`
@@ -32,7 +32,7 @@ type RegistryTLS struct {
 	Key     string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of registry.tls.cert, unless that file contains it"`
 	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign client certificates for the schema registry"`
 	Clients string `toml:"clients" scope:"cluster" default:"none" help:"none, requested or required: whether clients of the schema registry need a certificate"`
-	Names   string `toml:"names" scope:"cluster" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
+	Names   string `toml:"names" scope:"cluster" property:"ssl.principal.mapping.rules" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
 
 	Password    string `toml:"password" scope:"node" is:"secret" help:"password of the key store in registry.tls.cert, or of an encrypted key"`
 	KeyPassword string `toml:"key_password" scope:"node" is:"secret" help:"password of the key in a JKS store, if it is not registry.tls.password"`

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/config/settingtags"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
@@ -76,27 +77,11 @@ func (p *Policy) replicationDefault(key string, nodes int) string {
 	return "2"
 }
 
-// unit returns the unit of a broker config that is a duration, and 0 for any other.
-func (r rule) unit() time.Duration {
-	switch {
-	case strings.HasSuffix(r.kafka, ".ms"):
-		return time.Millisecond
-	case strings.HasSuffix(r.kafka, ".minutes"):
-		return time.Minute
-	}
-	return 0
-}
-
 func (r rule) toKafka(value string) string {
-	switch {
-	case r.separator != "":
+	if r.separator != "" {
 		return strings.Join(elements(value, r.separator), ",")
-	case value == "true" || value == "false":
-		return strconv.FormatBool(value == "true" != (r.kafka == kafka.DeleteTopics))
-	case value == "unlimited":
-		return "-1"
 	}
-	return itoa(magnitude(value) / int64(max(r.unit(), 1)))
+	return r.setting.ToKafka(value)
 }
 
 // fromKafka returns a text that is no valid value as it is, for the error that its caller reports.
@@ -104,20 +89,20 @@ func (r rule) fromKafka(key, value string) string {
 	if r.separator != "" {
 		return strings.Join(elements(value, ","), r.separator)
 	}
-	value = strings.TrimSpace(value)
+	value, unit := strings.TrimSpace(value), settingtags.Unit(r.kafka)
 	switch number, err := strconv.ParseInt(value, 10, 64); {
-	case err != nil || r.unit() == 0:
-	case number < 0 || number > math.MaxInt64/int64(r.unit()):
+	case err != nil || r.setting.Kind != "duration":
+	case number < 0 || number > math.MaxInt64/int64(unit):
 		value = "unlimited"
 	default:
-		value = (time.Duration(number) * r.unit()).String()
+		value = (time.Duration(number) * unit).String()
 	}
 	var parsed config.Config
 	if parsed.Set(key, value) != nil {
 		return value
 	}
-	if r.kafka == kafka.DeleteTopics {
-		return strconv.FormatBool(!parsed.Topics.ProtectAll)
+	if r.setting.Inverted {
+		return strconv.FormatBool(parsed.Get(key) == "false")
 	}
 	return parsed.Get(key)
 }

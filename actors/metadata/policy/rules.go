@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
-	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/config/settingtags"
 )
 
 // The keys that the package treats specially.
@@ -24,11 +24,10 @@ const (
 	oauthPrefix     = "oauth."
 )
 
-// century stands for unlimited in the settings that cannot be unlimited.
-const century = "36500d"
-
-// rule says how the values that several files give a setting become one.
+// rule says how the values that several files give a setting become one. Package settingtags describes
+// the tags that it is read from.
 type rule struct {
+	setting settingtags.Setting
 	// stricter returns the value that deletes less and allows less. If it is nil, no value is stricter than
 	// another, and the value changes only when the files agree.
 	stricter func(a, b string) string
@@ -42,76 +41,40 @@ type rule struct {
 }
 
 // rules has every setting of cluster scope that can be inherited. featureKeys has the others.
-var rules = map[string]rule{
-	keyReplication:       {stricter: higher, grows: true, kafka: kafka.DefaultReplicationFactor},
-	keyMinInsync:         {stricter: higher, grows: true, kafka: kafka.MinInsyncReplicas},
-	"topics.auto_create": {stricter: firstOf("false"), guards: true, kafka: kafka.AutoCreateTopics},
-	"topics.partitions":  {kafka: kafka.NumPartitions},
-	"topics.protect_all": {stricter: firstOf("true"), guards: true, kafka: kafka.DeleteTopics},
+var rules = readRules()
 
-	"topics.leader_racks": {separator: ",", kafka: kafka.LeaderRacks},
-
-	"log.segment_bytes":       {stricter: higher, kafka: "log.segment.bytes"},
-	"log.segment_time":        {stricter: higher, kafka: "log.roll.ms"},
-	"log.retention_bytes":     retention("unlimited", "log.retention.bytes"),
-	"log.retention_time":      retention("unlimited", "log.retention.ms"),
-	"log.producer_expiration": {stricter: higher, guards: true, kafka: kafka.ProducerExpiration},
-	"log.max_message_bytes":   {stricter: lower, kafka: "message.max.bytes"},
-
-	"groups.offsets_partitions":         {kafka: kafka.OffsetsPartitions},
-	"groups.offsets_replication_factor": {stricter: higher, grows: true, kafka: kafka.OffsetsReplication},
-	"groups.offsets_retention":          retention(century, kafka.OffsetsRetention),
-
-	"transactions.state_partitions": {kafka: kafka.TransactionsPartitions},
-	"transactions.id_expiration":    retention(century, kafka.TransactionalIDExpiration),
-	"transactions.state_replication_factor": {
-		stricter: higher, grows: true, kafka: kafka.TransactionsReplication,
-	},
-
-	keyACLs:                     {stricter: firstOf("true"), guards: true},
-	keySuperUsers:               {stricter: intersection(";"), guards: true, under: keyACLs, separator: ";"},
-	keyOpenUnruled:              {stricter: firstOf("false"), guards: true, under: keyACLs},
-	"access.reauthenticate":     {stricter: lower, guards: true},
-	"access.disconnect_revoked": {stricter: firstOf("true"), guards: true},
-	"audit.topic":               {stricter: firstOf("true"), guards: true},
-	keyRequireLogin:             {stricter: firstOf("true"), guards: true},
-	"admin.require_tls":         {stricter: firstOf("true"), guards: true},
-	"admin.public_metrics":      {stricter: firstOf("false"), guards: true, under: keyRequireLogin},
-
-	// Each token issuer has values of its own for these keys: see issuerKey.
-	"oauth.audience":          {stricter: intersection(","), separator: ","},
-	"oauth.scope":             {stricter: union, separator: ","},
-	"oauth.required_claims":   {stricter: union, separator: ","},
-	"oauth.clock_skew":        {stricter: lower},
-	"oauth.allow_no_audience": {stricter: firstOf("false")},
-	"oauth.subject_claim":     {},
-	"oauth.scope_claim":       {},
-	"oauth.groups_claim":      {},
-	"oauth.user_prefix":       {},
-	"oauth.group_prefix":      {},
-
-	"remote.lag":             {stricter: lower, guards: true},
-	"remote.grace":           retention(century, ""),
-	"remote.backup_interval": {stricter: lower, guards: true},
-	"remote.backup_topics":   {stricter: firstOf("all", "compacted"), guards: true},
-
-	"remote.backup_retention": retention("unlimited", ""),
-	"remote.backup_keep_last": retention(itoa(math.MaxInt32), ""),
-	"remote.verify_interval":  {stricter: lower, guards: true},
-	"remote.verify_bytes":     {stricter: higher},
-
-	"registry.compatibility":    {},
-	keyAutomatic:                {stricter: firstOf("off", "")},
-	"reconciler.repair_after":   {stricter: higher},
-	"reconciler.disk_percent":   {},
-	"reconciler.moves_per_node": {},
+func readRules() map[string]rule {
+	all := map[string]rule{}
+	for _, s := range settingtags.All {
+		if order := s.Tag.Get("stricter"); order != "" {
+			all[s.Key] = rule{
+				setting: s, kafka: s.Kafka, stricter: stricterOf(order, s.Tag.Get("separator")),
+				guards: s.Tag.Get("guards") == "true", grows: s.Tag.Get("grows") == "true",
+				keepsAll: s.Tag.Get("keeps_all"), under: s.Tag.Get("under"), separator: s.Tag.Get("separator"),
+			}
+		}
+	}
+	return all
 }
 
-func retention(keepsAll, kafkaName string) rule {
-	return rule{stricter: higher, guards: true, keepsAll: keepsAll, kafka: kafkaName}
+func stricterOf(order, separator string) func(a, b string) string {
+	switch order {
+	case "none":
+		return nil
+	case "higher":
+		return higher
+	case "lower":
+		return lower
+	case "intersection":
+		return intersection(separator)
+	case "union":
+		return func(a, b string) string { return strings.Join(elements(a+separator+b, separator), separator) }
+	}
+	return firstOf(strings.Split(order, ",")...)
 }
 
-// issuerKey returns the key under which a setting of [oauth] is stored for one token issuer.
+// issuerKey returns the key under which a setting of [oauth] is stored for one token issuer. Each issuer has
+// values of its own.
 func issuerKey(key, issuer string) string { return key + " " + issuer }
 
 // splitKey is the inverse of issuerKey. The issuer of any other key is empty.
@@ -156,8 +119,6 @@ func intersection(separator string) func(a, b string) string {
 		}), separator)
 	}
 }
-
-func union(a, b string) string { return strings.Join(elements(a+","+b, ","), ",") }
 
 // firstOf orders values from the strictest on. The value that is not listed is the weakest.
 func firstOf(order ...string) func(a, b string) string {

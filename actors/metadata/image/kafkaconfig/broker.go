@@ -1,72 +1,56 @@
 package kafkaconfig
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/config/settingtags"
 )
 
 // Names of the broker configs that the broker itself looks at, beside the defaults of topic configs.
 const (
-	AdvertisedListeners        = "advertised.listeners"
-	AutoCreateTopics           = "auto.create.topics.enable"
-	BrokerID                   = "broker.id"
-	CleanerBackoff             = "log.cleaner.backoff.ms"
-	CleanerKeyBytes            = "log.cleaner.dedupe.buffer.size"
-	CleanerRate                = "log.cleaner.io.max.bytes.per.second"
-	CleanerThreads             = "log.cleaner.threads"
-	BrokerRack                 = "broker.rack"
-	ConnectionsMaxIdle         = "connections.max.idle.ms"
-	DefaultReplicationFactor   = "default.replication.factor"
-	DeleteTopics               = "delete.topic.enable"
-	FetchMaxBytes              = "fetch.max.bytes"
-	FollowerThrottle           = "follower.replication.throttled.rate"
-	FetchSessionSlots          = "max.incremental.fetch.session.cache.slots"
-	ConsumerAssignors          = "group.consumer.assignors"
-	ConsumerHeartbeat          = "group.consumer.heartbeat.interval.ms"
-	ConsumerMaxHeartbeat       = "group.consumer.max.heartbeat.interval.ms"
-	ConsumerMaxSession         = "group.consumer.max.session.timeout.ms"
-	ConsumerMaxSize            = "group.consumer.max.size"
-	ConsumerMinHeartbeat       = "group.consumer.min.heartbeat.interval.ms"
-	ConsumerMinSession         = "group.consumer.min.session.timeout.ms"
-	ConsumerMigration          = "group.consumer.migration.policy"
-	ConsumerSession            = "group.consumer.session.timeout.ms"
-	GroupInitialDelay          = "group.initial.rebalance.delay.ms"
-	GroupMaxSession            = "group.max.session.timeout.ms"
-	GroupMaxSize               = "group.max.size"
-	GroupMinSession            = "group.min.session.timeout.ms"
-	LeaderThrottle             = "leader.replication.throttled.rate"
-	Listeners                  = "listeners"
-	LogDirs                    = "log.dirs"
-	MaxConnections             = "max.connections"
-	MaxPerHost                 = "max.connections.per.ip"
-	MaxPerHostOverrides        = "max.connections.per.ip.overrides"
-	NodeID                     = "node.id"
-	NumPartitions              = "num.partitions"
-	OffsetMetadataMaxBytes     = "offset.metadata.max.bytes"
-	OffsetsCheckInterval       = "offsets.retention.check.interval.ms"
-	OffsetsPartitions          = "offsets.topic.num.partitions"
-	RegistryIDGaps             = "schema.registry.id.gaps"
-	RegistryTopicID            = "schema.registry.topic.id"
-	OffsetsReplication         = "offsets.topic.replication.factor"
-	OffsetsRetention           = "offsets.retention.minutes"
-	ProducerExpiration         = "producer.id.expiration.ms"
-	QueuedMaxRequestBytes      = "queued.max.request.bytes"
-	RemoteSystem               = "remote.log.storage.system.enable"
-	RequestPartitionLimit      = "max.request.partition.size.limit"
-	RetentionCheckInterval     = "log.retention.check.interval.ms"
-	SocketRequestMaxBytes      = "socket.request.max.bytes"
-	TransactionalIDExpiration  = "transactional.id.expiration.ms"
-	TransactionsAbortInterval  = "transaction.abort.timed.out.transaction.cleanup.interval.ms"
-	TransactionsExpiryInterval = "transaction.remove.expired.transaction.cleanup.interval.ms"
-	TransactionsMaxTimeout     = "transaction.max.timeout.ms"
-	TransactionsPartitions     = "transaction.state.log.num.partitions"
-	TransactionsReplication    = "transaction.state.log.replication.factor"
+	AdvertisedListeners      = "advertised.listeners"
+	AutoCreateTopics         = "auto.create.topics.enable"
+	BrokerID                 = "broker.id"
+	CleanerBackoff           = "log.cleaner.backoff.ms"
+	CleanerKeyBytes          = "log.cleaner.dedupe.buffer.size"
+	CleanerRate              = "log.cleaner.io.max.bytes.per.second"
+	CleanerThreads           = "log.cleaner.threads"
+	DefaultReplicationFactor = "default.replication.factor"
+	DeleteTopics             = "delete.topic.enable"
+	FollowerThrottle         = "follower.replication.throttled.rate"
+	ConsumerHeartbeat        = "group.consumer.heartbeat.interval.ms"
+	ConsumerMaxHeartbeat     = "group.consumer.max.heartbeat.interval.ms"
+	ConsumerMaxSession       = "group.consumer.max.session.timeout.ms"
+	ConsumerMinHeartbeat     = "group.consumer.min.heartbeat.interval.ms"
+	ConsumerMinSession       = "group.consumer.min.session.timeout.ms"
+	ConsumerSession          = "group.consumer.session.timeout.ms"
+	LeaderThrottle           = "leader.replication.throttled.rate"
+	Listeners                = "listeners"
+	LogDirs                  = "log.dirs"
+	MaxConnections           = "max.connections"
+	MaxPerHost               = "max.connections.per.ip"
+	MaxPerHostOverrides      = "max.connections.per.ip.overrides"
+	NodeID                   = "node.id"
+	NumPartitions            = "num.partitions"
+	OffsetsPartitions        = "offsets.topic.num.partitions"
+	RegistryIDGaps           = "schema.registry.id.gaps"
+	RegistryTopicID          = "schema.registry.topic.id"
+	OffsetsReplication       = "offsets.topic.replication.factor"
+	ProducerExpiration       = "producer.id.expiration.ms"
+	RemoteSystem             = "remote.log.storage.system.enable"
+	RequestPartitionLimit    = "max.request.partition.size.limit"
+	TransactionsPartitions   = "transaction.state.log.num.partitions"
+	TransactionsReplication  = "transaction.state.log.replication.factor"
 )
 
 // Broker holds the broker configs that exist here: those that give topic configs their defaults, and
-// those of the broker itself.
-var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGroups(), []Definition{
+// those of the broker itself. The config of a setting is listed here only if it is dynamic, and so has bounds
+// of its own, or if its default is not that of the setting. withSettings derives the others.
+var Broker = newTable(append(absent(), withSettings(topicDefaults(), tuning(), forGroups(), []Definition{
 	{
 		Name: AdvertisedListeners, Type: List, NoDefault: true,
 		Doc: "Addresses that clients connect to.",
@@ -88,10 +72,6 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 		Doc: "What the names of dead-letter topics begin with.",
 	},
 	{
-		Name: BrokerRack, Type: String, NoDefault: true,
-		Doc: "Location of the broker; replicas of a partition are spread over racks.",
-	},
-	{
 		Name: CleanerBackoff, Type: Long, Default: "15000", Dynamic: true, accept: atLeast(0),
 		Doc: "How often to look for logs to compact.",
 	},
@@ -108,10 +88,6 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 		Doc: "Logs that are compacted at once. 0 takes the node's log.compaction_threads.",
 	},
 	{
-		Name: ConnectionsMaxIdle, Type: Long, Default: "600000",
-		Doc: "A connection without requests is closed after this time.",
-	},
-	{
 		Name: "telemetry.max.bytes", Type: Int, Default: "1048576", Effect: Fixed,
 		Doc: "Most bytes of a report that a client sends about itself.",
 	},
@@ -120,73 +96,9 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 		Doc: "Replicas of a topic that is created without a replication factor.",
 	},
 	{
-		Name: DeleteTopics, Type: Boolean, Default: "true",
-		Doc: "Whether topics can be deleted.",
-	},
-	{
-		Name: FetchMaxBytes, Type: Int, Default: "57671680", accept: atLeast(1024),
-		Doc: "Largest fetch reply, whatever the client asks for.",
-	},
-	{
-		Name: FetchSessionSlots, Type: Int, Default: "1000", accept: atLeast(0),
-		Doc: "Most incremental fetch sessions; further clients send full requests.",
-	},
-	{
-		Name: ConsumerAssignors, Type: List, Default: "uniform,range",
-		Doc: "Assignors that members of the KIP-848 protocol may choose from; the first is the default.",
-	},
-	{
-		Name: ConsumerHeartbeat, Type: Int, Default: "5000", accept: atLeast(1),
-		Doc: "How often members of the KIP-848 protocol are told to send heartbeats.",
-	},
-	{
-		Name: ConsumerMaxHeartbeat, Type: Int, Default: "15000", accept: atLeast(1),
-		Doc: "Largest consumer.heartbeat.interval.ms that a group may be configured with.",
-	},
-	{
-		Name: ConsumerMaxSession, Type: Int, Default: "60000", accept: atLeast(1),
-		Doc: "Largest consumer.session.timeout.ms that a group may be configured with.",
-	},
-	{
-		Name: ConsumerMinHeartbeat, Type: Int, Default: "5000", accept: atLeast(1),
-		Doc: "Smallest consumer.heartbeat.interval.ms that a group may be configured with.",
-	},
-	{
-		Name: ConsumerMinSession, Type: Int, Default: "45000", accept: atLeast(1),
-		Doc: "Smallest consumer.session.timeout.ms that a group may be configured with.",
-	},
-	{
-		Name: ConsumerMaxSize, Type: Int, Default: "2147483647", accept: atLeast(1),
-		Doc: "Most members in a group of the KIP-848 protocol.",
-	},
-	{
-		Name: ConsumerMigration, Type: String, Default: "bidirectional",
-		Doc: "Which groups may change protocol while they have members.",
-	},
-	{
-		Name: ConsumerSession, Type: Int, Default: "45000", accept: atLeast(1),
-		Doc: "A member of the KIP-848 protocol that sends nothing for this long is removed.",
-	},
-	{
 		Name: FollowerThrottle, Type: Long, Default: maxInt64, Dynamic: true, Hidden: true, accept: atLeast(0),
 		Doc: "Bytes per second that this broker receives, in all, for new or lagging replicas that " +
 			FollowerThrottled + " names.",
-	},
-	{
-		Name: GroupInitialDelay, Type: Int, Default: "3000", accept: atLeast(0),
-		Doc: "How long an empty group waits for more members before its first rebalance.",
-	},
-	{
-		Name: GroupMaxSession, Type: Int, Default: "1800000", accept: atLeast(1),
-		Doc: "Longest session timeout that a member may ask for.",
-	},
-	{
-		Name: GroupMaxSize, Type: Int, Default: "2147483647", accept: atLeast(1),
-		Doc: "Most members in a group of the classic protocol.",
-	},
-	{
-		Name: GroupMinSession, Type: Int, Default: "6000", accept: atLeast(1),
-		Doc: "Shortest session timeout that a member may ask for.",
 	},
 	{
 		Name: LeaderThrottle, Type: Long, Default: maxInt64, Dynamic: true, Hidden: true, accept: atLeast(0),
@@ -222,32 +134,12 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 		Doc: "Partitions of a topic that is created without a number.",
 	},
 	{
-		Name: OffsetMetadataMaxBytes, Type: Int, Default: "4096", accept: atLeast(0),
-		Doc: "Longest text that a client may store with an offset.",
-	},
-	{
-		Name: OffsetsCheckInterval, Type: Long, Default: "600000", accept: atLeast(1),
-		Doc: "How often to look for offsets and groups that expire.",
-	},
-	{
-		Name: OffsetsPartitions, Type: Int, Default: "50", accept: atLeast(1),
-		Doc: "Partitions of __consumer_offsets when it is created.",
-	},
-	{
 		Name: OffsetsReplication, Type: Short, Default: "3", accept: atLeast(1),
 		Doc: "Replicas of __consumer_offsets when it is created.",
 	},
 	{
-		Name: OffsetsRetention, Type: Int, Default: "10080", accept: atLeast(1),
-		Doc: "How long offsets are kept after the last member has left their group.",
-	},
-	{
 		Name: ProducerExpiration, Type: Int, Default: "86400000", Dynamic: true, accept: atLeast(1),
 		Doc: "How long a partition remembers an idle producer, by the timestamps of its records.",
-	},
-	{
-		Name: QueuedMaxRequestBytes, Type: Long, Default: "268435456",
-		Doc: "Memory for unanswered requests; at this limit the broker stops reading. -1 for no limit.",
 	},
 	{
 		Name: RequestPartitionLimit, Type: Int, Default: "2000", accept: atLeast(1),
@@ -256,30 +148,6 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	{
 		Name: RemoteSystem, Type: Boolean, Default: "false",
 		Doc: "Whether topics can have tiered storage: the node has a remote.url.",
-	},
-	{
-		Name: RetentionCheckInterval, Type: Long, Default: "300000", accept: atLeast(1),
-		Doc: "How often retention is checked.",
-	},
-	{
-		Name: SocketRequestMaxBytes, Type: Int, Default: "104857600", accept: atLeast(1),
-		Doc: "Largest request; a larger one closes its connection.",
-	},
-	{
-		Name: TransactionsAbortInterval, Type: Int, Default: "10000", accept: atLeast(1),
-		Doc: "How often to look for transactions that have timed out.",
-	},
-	{
-		Name: TransactionsExpiryInterval, Type: Int, Default: "3600000", accept: atLeast(1),
-		Doc: "How often to look for transactional ids that expire.",
-	},
-	{
-		Name: TransactionsMaxTimeout, Type: Int, Default: "900000", accept: atLeast(1),
-		Doc: "Longest transaction timeout that a producer may ask for.",
-	},
-	{
-		Name: TransactionsPartitions, Type: Int, Default: "50", accept: atLeast(1),
-		Doc: "Partitions of __transaction_state when it is created.",
 	},
 	{
 		Name: RegistryIDGaps, Type: List, NoDefault: true, Dynamic: true, Hidden: true,
@@ -293,11 +161,23 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 		Name: TransactionsReplication, Type: Short, Default: "3", accept: atLeast(1),
 		Doc: "Replicas of __transaction_state when it is created.",
 	},
-	{
-		Name: TransactionalIDExpiration, Type: Int, Default: "604800000", accept: atLeast(1),
-		Doc: "How long an unused transactional id is remembered.",
-	},
-}, forDisks()))
+}, forDisks())...))
+
+// withSettings adds a definition for each setting whose broker config has none. Such a config needs no
+// bounds, because its value comes only from a setting that has passed its own range.
+func withSettings(lists ...[]Definition) []Definition {
+	definitions := slices.Concat(lists...)
+	for _, s := range settingtags.All {
+		if s.Kafka == "" || slices.ContainsFunc(definitions, func(d Definition) bool { return d.Name == s.Kafka }) {
+			continue
+		}
+		definitions = append(definitions, Definition{
+			Name: s.Kafka, Type: typeNames[s.KafkaType], Default: s.ToKafka(s.Default), NoDefault: s.Default == "",
+			Doc: cmp.Or(s.Tag.Get("kafka_doc"), strings.ToUpper(s.Help[:1])+s.Help[1:]+"."),
+		})
+	}
+	return definitions
+}
 
 // tuning returns configs that operators alter while brokers run, and that mean nothing here.
 func tuning() []Definition {

@@ -18,6 +18,8 @@
 // A group config is looked up in the same way, with the group's own value (GROUP_CONFIG) in place of the
 // topic's. A client metrics subscription (KIP-714) has only its own values and the built-in defaults.
 //
+// The broker config of a setting takes its name, type and default from the setting's tags: see settingtags.
+//
 // The package is pure: it knows no actor and keeps no state. Imported by actors/metadata, actors/partition,
 // the request packages and actors/broker.
 //

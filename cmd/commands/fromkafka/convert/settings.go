@@ -12,49 +12,37 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/config/settingtags"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// kafkaName finds the Kafka config that the help of a setting names in parentheses.
-var kafkaName = regexp.MustCompile(`\(([a-z]+(?:\.[a-z]+)+)\)`)
-
-// exceptions has the properties of settings whose help names none. Those with nil are no plain copies.
-var exceptions = map[string][]string{
-	"node_id":               {"node.id", "broker.id"},
-	"min_insync_replicas":   {"min.insync.replicas"},
-	"limits.fetch_sessions": {kafkaconfig.FetchSessionSlots},
-	"topics.protect_all":    {kafkaconfig.DeleteTopics},
-
-	"data_dir": nil, "data_dirs": nil, "advertise.kafka": nil, "admin.tls.names": nil,
-	"access.acls": nil, "access.token_secret": nil,
-}
-
 // propertiesOf returns the broker properties for a setting, in Kafka's order of precedence.
-func propertiesOf(setting config.Setting) []string {
-	names, special := exceptions[setting.Key]
-	match := kafkaName.FindStringSubmatch(setting.Help)
-	if special || match == nil {
-		return names
+func propertiesOf(setting settingtags.Setting) (names []string) {
+	list := setting.Tag.Get("property")
+	switch {
+	case list == "-", list == "" && setting.Kafka == "":
+		return nil
+	case list != "":
+		return strings.Split(list, ",")
 	}
-	topic := kafkaconfig.Topic.Lookup(match[1])
-	if topic == nil {
-		return match[1:]
-	}
-	for _, synonym := range topic.Synonyms {
-		names = append(names, synonym.Name)
+	names = []string{setting.Kafka}
+	for _, synonym := range kafkaconfig.Broker.Lookup(setting.Kafka).Synonyms {
+		if synonym.Name != setting.Kafka {
+			names = append(names, synonym.Name)
+		}
 	}
 	return names
 }
 
 func (c *conversion) convertSettings(endpoints []endpoint) {
-	for _, setting := range config.Settings() {
+	for _, setting := range settingtags.All {
 		names := propertiesOf(setting)
 		name, text := c.file.Lookup(names...)
 		if strings.HasPrefix(setting.Key, "oauth.") && names != nil {
 			name, text = names[0], c.oauthValue(endpoints, names[0])
 		}
-		value, err := parseValue(setting.Kind, name, text)
+		value, err := parseValue(setting, name, text)
 		switch {
 		case text == "" || setting.Key == "node_id" && text == "-1":
 		case strings.Contains(text, "${"):
@@ -89,8 +77,9 @@ func (c *conversion) oauthValue(endpoints []endpoint, name string) string {
 	return cmp.Or(values...)
 }
 
-// parseValue converts the text of a property to a value of a config.Setting's kind.
-func parseValue(kind, name, text string) (any, error) {
+// parseValue converts the text of a property to a value of the setting's kind.
+func parseValue(setting settingtags.Setting, name, text string) (any, error) {
+	kind := setting.Kind
 	switch lower := strings.ToLower(text); {
 	case strings.HasSuffix(name, ".url") && strings.HasPrefix(text, "file:/"):
 		return "/" + strings.TrimLeft(text[len("file:"):], "/"), nil
@@ -98,10 +87,8 @@ func parseValue(kind, name, text string) (any, error) {
 		return text, nil
 	case kind == "switch" && lower != "true" && lower != "false":
 		return nil, errors.New("is neither true nor false")
-	case name == kafkaconfig.DeleteTopics: // The setting says the opposite.
-		return lower == "false", nil
 	case kind == "switch":
-		return lower == "true", nil
+		return lower == "true" != setting.Inverted, nil
 	}
 	number, err := strconv.ParseInt(text, 10, 64)
 	if rate, failed := strconv.ParseFloat(text, 64); name == kafkaconfig.CleanerRate && failed == nil {
@@ -122,29 +109,21 @@ func parseValue(kind, name, text string) (any, error) {
 	return formatDuration(number, name), nil
 }
 
-// timeUnits has the suffixes of a unit in the name of a property and in a duration, the largest unit first.
+// timeUnits has the suffixes of a duration, the largest unit first.
 var timeUnits = []struct {
-	property, duration string
-	length             time.Duration
-}{
-	{".days", "d", 24 * time.Hour}, {".hours", "h", time.Hour}, {".minutes", "m", time.Minute},
-	{".seconds", "s", time.Second},
-}
+	suffix string
+	length time.Duration
+}{{"d", 24 * time.Hour}, {"h", time.Hour}, {"m", time.Minute}, {"s", time.Second}}
 
 func formatDuration(count int64, property string) string {
-	length := time.Millisecond
-	for _, unit := range timeUnits {
-		if strings.HasSuffix(property, unit.property) {
-			length = unit.length
-		}
-	}
+	length := settingtags.Unit(property)
 	if count > int64(math.MaxInt64/length) { // More than 292 years is a way to write "for ever".
 		return "unlimited"
 	}
 	length *= time.Duration(count)
 	for _, unit := range timeUnits {
 		if length > 0 && length%unit.length == 0 {
-			return fmt.Sprintf("%d%s", length/unit.length, unit.duration)
+			return fmt.Sprintf("%d%s", length/unit.length, unit.suffix)
 		}
 	}
 	return fmt.Sprintf("%dms", length.Milliseconds())
