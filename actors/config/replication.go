@@ -1,12 +1,9 @@
 package config
 
-import "math"
+import (
+	"math"
 
-// Values of settings that follow from the number of nodes.
-const (
-	defaultReplication = 3
-	// With three replicas one may fail, and every acknowledged record is still on two disks.
-	defaultMinISR = 2
+	"github.com/chronik-go/chronik/internal/replicas"
 )
 
 // replicationDefaults has the values that Complete has filled in, and 0 for those that were configured.
@@ -24,9 +21,9 @@ func (c *Config) maxReplication() int {
 }
 
 func (c *Config) completeReplication() {
-	nodes, filled := min(defaultReplication, max(1, len(c.Peers))), &c.replicationDefaults
+	nodes, filled := replicas.Factor(len(c.Peers)), &c.replicationDefaults
 	if c.ReplicationFactor == 0 {
-		filled.factor = int16(max(nodes, min(int(c.MinInsyncReplicas), defaultReplication, c.maxReplication())))
+		filled.factor = int16(replicas.Factor(max(nodes, min(int(c.MinInsyncReplicas), c.maxReplication()))))
 		c.ReplicationFactor = filled.factor
 	}
 	if c.Groups.OffsetsReplication == 0 {
@@ -36,10 +33,7 @@ func (c *Config) completeReplication() {
 		c.Transactions.StateReplication, filled.state = int32(nodes), int32(nodes)
 	}
 	if c.MinInsyncReplicas == 0 {
-		filled.minInsync = 1
-		if c.ReplicationFactor >= defaultReplication {
-			filled.minInsync = defaultMinISR
-		}
+		filled.minInsync = int16(replicas.MinInsync(int(c.ReplicationFactor)))
 		c.MinInsyncReplicas = filled.minInsync
 	}
 }
@@ -47,7 +41,7 @@ func (c *Config) completeReplication() {
 // GrowsWithCluster reports whether the replication setting with a key, such as "replication_factor", has a
 // default that rises when nodes join. Complete knows only [[peers]], so the field then has a lower bound.
 func (c *Config) GrowsWithCluster(key string) bool {
-	if c.Bind.Raft == "" || len(c.Peers) >= defaultReplication {
+	if c.Bind.Raft == "" || len(c.Peers) >= replicas.Full {
 		return false
 	}
 	value, filled, is := c.replicationSetting(key)

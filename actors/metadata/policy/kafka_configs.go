@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/config/settingtags"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/replicas"
 )
 
 // KafkaConfigs returns the settings of cluster scope that are broker configs, by Kafka's names.
@@ -61,20 +62,17 @@ func (p *Policy) staticConfigs() map[string]string {
 
 // replicationDefault returns the default of a replication setting for a number of nodes.
 func (p *Policy) replicationDefault(key string, nodes int) string {
-	factor := int64(max(nodes, 1))
 	if minimum, given := p.given(keyMinInsync); given && key == keyReplication {
-		factor = max(factor, magnitude(minimum))
+		nodes = max(nodes, int(magnitude(minimum)))
 	}
+	factor := replicas.Factor(nodes)
 	if key != keyMinInsync {
-		return itoa(min(factor, kafka.FullReplication))
+		return itoa(factor)
 	}
 	if named, given := p.given(keyReplication); given {
-		factor = magnitude(named)
+		factor = int(magnitude(named))
 	}
-	if factor < kafka.FullReplication {
-		return "1"
-	}
-	return "2"
+	return itoa(replicas.MinInsync(factor))
 }
 
 func (r rule) toKafka(value string) string {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
+	"github.com/chronik-go/chronik/internal/replicas"
 )
 
 // Unconfigured is a key of Layers.Static that names no config. Its value lists the replication configs that
@@ -12,10 +13,7 @@ import (
 const Unconfigured = "(unconfigured)"
 
 // FullReplication is the largest default of the replication factors.
-const FullReplication = 3
-
-// fullMinInsync is the default of min.insync.replicas with FullReplication.
-const fullMinInsync = 2
+const FullReplication = replicas.Full
 
 // static returns the value of a config in the static layer.
 func (l Layers) static(name string) (value string, set bool) {
@@ -26,13 +24,13 @@ func (l Layers) static(name string) (value string, set bool) {
 	var grown int64
 	switch name {
 	case DefaultReplicationFactor, OffsetsReplication, TransactionsReplication:
-		grown = int64(min(l.image.MemberCount(), FullReplication))
+		grown = int64(replicas.Factor(l.image.MemberCount()))
 	case MinInsyncReplicas:
 		if first, found := l.topic.Partition(0); found && len(first.Original()) == 2 && l.minInsyncGrown() {
 			return "1", true
 		}
-		if factor, set := l.static(DefaultReplicationFactor); set && mustInteger(name, factor) >= FullReplication {
-			grown = fullMinInsync
+		if factor, set := l.static(DefaultReplicationFactor); set {
+			grown = int64(replicas.MinInsync(int(mustInteger(name, factor))))
 		}
 	default:
 		return value, set
