@@ -18,7 +18,7 @@ func TestExactlyTheSettingsOfClusterScopeHaveARuleOrAreFeatures(t *testing.T) {
 		_, ruled := rules[setting.Key]
 		_, feature := featureKeys[setting.Key]
 		if setting.Scope == config.ClusterScope && ruled == (feature || setting.Key == keyIssuer) {
-			t.Errorf("%s needs an entry in either rules or featureKeys", setting.Key)
+			t.Errorf("%s needs either the tag stricter or an entry in featureKeys", setting.Key)
 		}
 	}
 	for key, r := range rules {
