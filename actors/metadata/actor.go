@@ -66,7 +66,6 @@ type Actor struct {
 	ready           bool        // this replica leads and takes proposals
 	informed        bool        // a LeaderChanged has arrived, so a described status may be stale
 	image           *image.Image
-	caughtUp        bool // the image has caught up with the log since startup
 	subscribers     []kit.Address
 	reconciler      kit.Address // the subscriber that has set Subscribe.Reconciler
 	proposals       proposals
@@ -75,7 +74,6 @@ type Actor struct {
 	bootstrap       bootstrap
 	search          search
 	told            bootstrapStatus    // the status last sent to the peers
-	waits           string             // the published reason for waiting
 	loggedWait      string             // the reason that was logged last
 	differing       map[int32]bool     // peers that have other [[peers]] configured
 	removals        removals           // brokers that are being unregistered
@@ -88,10 +86,7 @@ type Actor struct {
 	quorums         kit.Pending[uint64, quorumCaller]
 	versionWaits    map[uint64]*versionWait // by token
 	versionCalls    []versionCall
-	sweeping        bool      // the sweep timer is running
-	retrying        bool      // the flush timer is running
-	timer           kit.Timer // goes off at the earliest deadline
-	timerAt         time.Time
+	timerAt         time.Time // when the timer of tick goes off
 	timers          resync.Timers
 	links           resync.Links
 	answers         resync.Inbox[link.Returned] // to forwarded changes
@@ -130,9 +125,7 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 		options:    options,
 		planner:    planner,
 		image:      options.Current.Image(),
-		caughtUp:   options.Current.caughtUp.Load(),
-		ids:        newProducerIDs(),
-		waits:      options.Current.WaitReason(),
+		ids:        producerIDs{waiting: kit.NewStash(maxWaitingForIDs)},
 		membership: membership{endpoints: options.Endpoints},
 		bootstrap: bootstrap{
 			node:       options.NodeID,
@@ -259,9 +252,9 @@ func (a *Actor) receiveTimer(c *kit.Context) {
 	case listenExpired:
 		a.onListenExpired(c)
 	case discover:
-		a.onDiscover(c)
+		a.discover(c)
 	case flush:
-		a.onFlush(c)
+		a.flush(c)
 	case sweep:
 		a.onSweep(c)
 	case rejoin:

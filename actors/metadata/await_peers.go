@@ -78,7 +78,6 @@ var errImageBehind = errors.New("the image has not reached that version")
 type versionWait struct {
 	request      AwaitPeers
 	pendingNodes int
-	timer        kit.Timer
 }
 
 // versionWaitExpired is the timer message that ends a versionWait.
@@ -104,7 +103,7 @@ func (a *Actor) onAwaitPeers(c *kit.Context, m AwaitPeers) {
 		m.answer()
 		return
 	}
-	wait.timer = a.timers.After(c, AwaitTimeout, versionWaitExpired{token})
+	a.timers.After(c, AwaitTimeout, versionWaitExpired{token})
 	a.versionWaits[token] = wait
 }
 
@@ -133,7 +132,7 @@ func (a *Actor) maybeCountPeer(m link.Returned) bool {
 func (a *Actor) endVersionWait(token uint64) {
 	if wait := a.versionWaits[token]; wait != nil {
 		delete(a.versionWaits, token)
-		wait.timer.Stop()
+		a.timers.Cancel(versionWaitExpired{token})
 		wait.request.answer()
 	}
 }

@@ -37,8 +37,7 @@ const (
 // search is this node's progress in discovering the other nodes. It asks one address at a time.
 type search struct {
 	tasks       kit.BackgroundTasks
-	queue       []string  // the rest of the round, whose first address is being asked
-	timer       kit.Timer // of the next round; nil if none is scheduled
+	queue       []string // the rest of the round, whose first address is being asked
 	pause       time.Duration
 	turn        int               // the position among the known nodes
 	checked     bool              // the cluster at the join addresses was compared with this node's
@@ -79,16 +78,14 @@ func (a *Actor) scheduleDiscovery(c *kit.Context) {
 	s := &a.search
 	if a.started && s.pause > discoverInterval && (!a.established() || !a.missesPeer()) {
 		// The reason for the long pause is gone, and it must not delay the search for a controller.
-		if s.timer != nil {
-			s.timer.Stop()
-		}
-		s.timer, s.pause = nil, 0
+		a.timers.Cancel(discover{})
+		s.pause = 0
 	}
-	if s.timer != nil || len(s.queue) > 0 || !a.searches() {
+	if a.timers.IsPending(discover{}) || len(s.queue) > 0 || !a.searches() {
 		return
 	}
 	s.pause = s.nextPause(a.started, a.established())
-	s.timer = a.timers.After(c, s.pause, discover{})
+	a.timers.After(c, s.pause, discover{})
 }
 
 func (s *search) nextPause(started, established bool) time.Duration {
@@ -101,11 +98,6 @@ func (s *search) nextPause(started, established bool) time.Duration {
 		return backoff.Policy{Min: discoverInterval, Max: unprovenInterval}.Next(s.pause)
 	}
 	return backoff.Policy{Min: rejoinBackoff.Min, Max: discoverInterval}.Next(s.pause)
-}
-
-func (a *Actor) onDiscover(c *kit.Context) {
-	a.search.timer = nil
-	a.discover(c)
 }
 
 // onRefused asks a node that has refused a link for the reason, which may be that this node was removed.

@@ -26,7 +26,6 @@ var recountBackoff = backoff.Policy{Min: 10 * time.Millisecond, Max: time.Second
 
 // voterPoll is the timer and backoff for polling the voters.
 type voterPoll struct {
-	timer kit.Timer // nil if no poll is scheduled
 	pause time.Duration
 }
 
@@ -57,16 +56,13 @@ func (a *Actor) startVoterPoll(c *kit.Context) {
 // resetVoterPoll polls at once and resets the backoff. It is called after events that may lead to a
 // promotion.
 func (a *Actor) resetVoterPoll(c *kit.Context) {
-	if a.voterPoll.timer != nil {
-		a.voterPoll.timer.Stop()
-	}
+	a.timers.Cancel(recount{})
 	a.voterPoll.pause = 0
 	a.onRecount(c)
 }
 
 // onRecount polls if a promotion is pending. The next poll does not wait for the reply, which may be lost.
 func (a *Actor) onRecount(c *kit.Context) {
-	a.voterPoll.timer = nil
 	if a.awaitVotes(c) {
 		a.askVoters(c)
 	}
@@ -75,9 +71,9 @@ func (a *Actor) onRecount(c *kit.Context) {
 // awaitVotes schedules the next poll if a promotion is pending, and reports whether one is.
 func (a *Actor) awaitVotes(c *kit.Context) bool {
 	missing := len(a.options.Current.PendingVoters()) > 0
-	if s := &a.voterPoll; missing && s.timer == nil {
+	if s := &a.voterPoll; missing && !a.timers.IsPending(recount{}) {
 		s.pause = recountBackoff.Next(s.pause)
-		s.timer = a.timers.After(c, s.pause, recount{})
+		a.timers.After(c, s.pause, recount{})
 	}
 	return missing
 }

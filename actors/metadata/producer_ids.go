@@ -72,56 +72,35 @@ func skipEntry(i *image.Image, entries []applier.Entry, producerIDs int32, salva
 //	asking    failure          empty: all who wait are refused
 type producerIDs struct {
 	next, end int64
-	waiting   *kit.Stash
-	asking    bool
-}
-
-func newProducerIDs() producerIDs {
-	return producerIDs{waiting: kit.NewStash(maxWaitingForIDs)}
-}
-
-// take returns the next id, or false when the block is used up.
-func (p *producerIDs) take() (int64, bool) {
-	if p.next == p.end {
-		return 0, false
-	}
-	id := p.next
-	p.next++
-	return id, true
+	waiting   *kit.Stash // has requests exactly while a block is being allocated
 }
 
 // ask answers, queues or rejects a request. It reports whether a new block has to be allocated.
 func (p *producerIDs) ask(m AllocateProducerID) (needBlock bool) {
-	if id, ok := p.take(); ok {
-		m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, ID: id})
+	if p.next < p.end {
+		m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, ID: p.next})
+		p.next++
 		return false
 	}
 	if !p.waiting.Add(m) {
 		m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, Err: errNoProducerIDs})
 		return false
 	}
-	needBlock = !p.asking
-	p.asking = true
-	return needBlock
+	return p.waiting.Len() == 1
 }
 
 // stock takes a block and answers the waiting requests. It reports whether another block is needed.
 func (p *producerIDs) stock(first, count int64) (needBlock bool) {
-	p.next, p.end, p.asking = first, first+count, false
+	p.next, p.end = first, first+count
 	for _, message := range p.waiting.Take() {
 		needBlock = p.ask(message.(AllocateProducerID)) || needBlock
 	}
 	return needBlock
 }
 
-// fail refuses the waiting requests; the next request tries again.
-func (p *producerIDs) fail() {
-	p.asking = false
-	p.stop(nil)
-}
-
-// stop refuses the waiting requests, except for the one at which the actor failed.
-func (p *producerIDs) stop(failed any) {
+// refuse fails the waiting requests, except for a request at which the actor has failed. The next request
+// tries again.
+func (p *producerIDs) refuse(failed any) {
 	for _, message := range p.waiting.Take() {
 		m := message.(AllocateProducerID)
 		if !isAnswered(failed, m.ReplyTo, m.Token) {

@@ -16,7 +16,7 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 	if m.Reconciler {
 		a.reconciler = m.Who
 	}
-	m.Who.Tell(ImageChanged{Image: a.image, First: true, CaughtUp: a.caughtUp})
+	m.Who.Tell(ImageChanged{Image: a.image, First: true, CaughtUp: a.options.Current.CaughtUp()})
 }
 
 func (a *Actor) onTerminated(m kit.Terminated) {
@@ -39,7 +39,7 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	}
 	fresh := m.image.Version() - a.image.Version()
 	a.image = m.image
-	changed := ImageChanged{Image: m.image, CaughtUp: a.caughtUp}
+	changed := ImageChanged{Image: m.image, CaughtUp: a.options.Current.CaughtUp()}
 	if fresh <= uint64(len(m.events)) {
 		changed.Events = m.events[uint64(len(m.events))-fresh:]
 	} else {

@@ -40,7 +40,6 @@ type membership struct {
 	proposed  []image.Endpoint // the endpoints in the pending or last registration
 	underWay  bool             // a FormCluster or RegisterBroker is pending
 	joined    bool
-	waiting   bool // the backoff timer is running
 	pause     time.Duration
 	why       string // why the controller does not admit this broker yet, or ""
 }
@@ -258,10 +257,9 @@ func (a *Actor) onCheckRegistration(c *kit.Context) {
 
 // catchUp tells the subscribers, once, that the image has caught up with the log.
 func (a *Actor) catchUp(c *kit.Context) {
-	if a.caughtUp {
+	if a.options.Current.CaughtUp() {
 		return
 	}
-	a.caughtUp = true
 	c.Guard(a.options.Current.noteCaughtUp) // The group does not tell a rebuilt actor.
 	if a.refuseOwnCluster(c) {
 		return // the broker must not begin to serve
@@ -282,7 +280,6 @@ func (a *Actor) onAnnounce(c *kit.Context, m Announce) {
 }
 
 func (a *Actor) onRejoin(c *kit.Context) {
-	a.membership.waiting = false
 	a.join(c)
 	a.advance(c)
 }
@@ -291,7 +288,7 @@ func (a *Actor) onRejoin(c *kit.Context) {
 func (a *Actor) join(c *kit.Context) {
 	s := &a.membership
 	switch {
-	case s.underWay || s.waiting:
+	case s.underWay || a.timers.IsPending(rejoin{}):
 	case a.started && a.image.ClusterID() == "": // brokers register only with a cluster
 		s.underWay = a.ready && a.form(c)
 	case !a.started && !a.bootstrap.decide(a.reached()).join: // it may yet bootstrap a cluster
@@ -346,7 +343,6 @@ func (a *Actor) onJoined(c *kit.Context, step purpose, event image.Event, err er
 	case err != nil:
 		c.Log().Warn().Err(err).Msg("broker could not register with the cluster; retrying")
 		s.pause = rejoinBackoff.Next(s.pause)
-		s.waiting = true
 		if protocol.CodeOf(err) == protocol.BrokerNotAvailable {
 			s.why = err.Error()
 		}

@@ -43,7 +43,7 @@ func (a *Actor) onResync(c *kit.Context) {
 	a.answers.Drain(c, a.onForwardReturned)
 	a.reviewAttempts(c)
 	a.expireVersionCalls()
-	if a.timer != nil && c.Now().After(a.timerAt) || a.quorums.Len() > 0 {
+	if a.timers.IsPending(tick{}) && c.Now().After(a.timerAt) || a.quorums.Len() > 0 {
 		a.timers.Cancel(tick{})
 		a.onTick(c)
 	}

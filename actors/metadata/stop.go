@@ -38,7 +38,7 @@ func (a *Actor) onStopping(c *kit.Context) {
 			waiting.call.Refuse(errImageBehind)
 		}
 	}
-	a.ids.stop(failed)
+	a.ids.refuse(failed)
 	a.search.tasks.End()
 }
 

@@ -42,11 +42,6 @@ func (a *Actor) proposeOwn(c *kit.Context, why purpose, request any) bool {
 	return a.propose(c, &proposal{purpose: why, request: request, deadline: c.Now().Add(defaultTimeout)})
 }
 
-func (a *Actor) onFlush(c *kit.Context) {
-	a.retrying = false
-	a.flush(c)
-}
-
 // flush sends the queued changes to the leader. On the leader, callers' changes wait until a broker is
 // registered.
 func (a *Actor) flush(c *kit.Context) {
@@ -118,8 +113,7 @@ func (a *Actor) retry(c *kit.Context, one *proposal) {
 		return
 	}
 	a.proposals.requeue(one)
-	if !a.retrying {
-		a.retrying = true
+	if !a.timers.IsPending(flush{}) {
 		a.timers.After(c, retryAfter, flush{})
 	}
 }
@@ -149,7 +143,6 @@ func (a *Actor) settle(c *kit.Context, one *proposal, event image.Event, err err
 
 // onTick fails the requests that have timed out. Changes that were sent may still commit.
 func (a *Actor) onTick(c *kit.Context) {
-	a.timer = nil
 	for _, one := range a.proposals.expire(c.Now()) {
 		err := errTimedOut
 		if _, waits := a.removals[one.token]; waits {
@@ -166,13 +159,12 @@ func (a *Actor) onTick(c *kit.Context) {
 // arm makes the timer go off at the earliest deadline.
 func (a *Actor) arm(c *kit.Context) {
 	next := a.proposals.open.Next()
-	if next.IsZero() || a.timer != nil && !next.Before(a.timerAt) {
+	if next.IsZero() || a.timers.IsPending(tick{}) && !next.Before(a.timerAt) {
 		return
 	}
-	if a.timer != nil {
-		a.timer.Stop()
-	}
-	a.timer, a.timerAt = a.timers.After(c, max(next.Sub(c.Now()), 0), tick{}), next
+	a.timers.Cancel(tick{})
+	a.timers.After(c, max(next.Sub(c.Now()), 0), tick{})
+	a.timerAt = next
 }
 
 // onAllocate returns a producer id from the current block, or after the next block has been allocated.
@@ -185,7 +177,7 @@ func (a *Actor) onAllocate(c *kit.Context, m AllocateProducerID) {
 func (a *Actor) allocateBlock(c *kit.Context) {
 	block := controller.AllocateProducerIDs{Broker: a.options.NodeID, Count: blockSize}
 	if !a.proposeOwn(c, forProducerIDs, block) {
-		a.ids.fail()
+		a.ids.refuse(nil)
 	}
 }
 
@@ -193,7 +185,7 @@ func (a *Actor) onBlock(c *kit.Context, event image.Event, err error) {
 	block, is := event.(image.ProducerIDsAllocated)
 	if err != nil || !is {
 		c.Log().Warn().Err(err).Msg("cannot allocate producer ids")
-		a.ids.fail()
+		a.ids.refuse(nil)
 		return
 	}
 	if a.ids.stock(firstIDOf(block.First), block.Count) {

@@ -13,14 +13,12 @@ const sweepEvery = time.Minute
 
 // watchTokens starts the sweep timer if there are tokens and this broker is the controller.
 func (a *Actor) watchTokens(c *kit.Context) {
-	if !a.sweeping && a.ready && a.image.Tokens().Len() > 0 {
-		a.sweeping = true
+	if a.ready && a.image.Tokens().Len() > 0 && !a.timers.IsPending(sweep{}) {
 		a.timers.After(c, sweepEvery, sweep{})
 	}
 }
 
 func (a *Actor) onSweep(c *kit.Context) {
-	a.sweeping = false
 	if a.ready {
 		// Retried by the next sweep.
 		a.proposeOwn(c, forSweeping, controller.SweepTokens{Now: c.Now().UnixMilli()})

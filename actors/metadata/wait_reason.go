@@ -26,10 +26,9 @@ func (a *Actor) publishWaitReason(c *kit.Context) {
 			waits += "; " + why
 		}
 	}
-	if waits == a.waits {
+	if waits == a.options.Current.WaitReason() {
 		return
 	}
-	a.waits = waits
 	c.Guard(func() { a.options.Current.waits.Store(&waits) })
 	if waits != "" {
 		c.After(logWaitAfter, logWaitReason{waits})
@@ -37,7 +36,7 @@ func (a *Actor) publishWaitReason(c *kit.Context) {
 }
 
 func (a *Actor) onLogWaitReason(c *kit.Context, m logWaitReason) {
-	if m.waits == a.waits && m.waits != a.loggedWait {
+	if m.waits == a.options.Current.WaitReason() && m.waits != a.loggedWait {
 		a.loggedWait = m.waits
 		c.Log().Info().Msg("waiting for other nodes: " + m.waits)
 	}

@@ -54,8 +54,8 @@ func (t *Timers) Tell(c *kit.Context, message any) {
 	c.Self().Tell(message)
 }
 
-// Runs reports whether a timer with this message has been started, and the message has not arrived yet.
-func (t *Timers) Runs(message any) bool { return t.pending[message] != nil }
+// IsPending reports whether a timer with this message has been started, and neither stopped nor observed.
+func (t *Timers) IsPending(message any) bool { return t.pending[message] != nil }
 
 // Cancel stops the newest timer with this message, if there is one.
 func (t *Timers) Cancel(message any) {

@@ -234,7 +234,7 @@ func (lt *leaderTracker) followRoutes(c *kit.Context, view *health.View) {
 // backoff. Announcements are not acknowledged, so a lost one would otherwise go unnoticed until the
 // leadership changes again.
 func (lt *leaderTracker) scheduleRefresh(c *kit.Context) {
-	if lt.cluster.peers != nil && !lt.timers.Runs(refreshLeaders{}) {
+	if lt.cluster.peers != nil && !lt.timers.IsPending(refreshLeaders{}) {
 		lt.refreshAfter = refreshBackoff.Next(lt.refreshAfter)
 		lt.timers.After(c, lt.refreshAfter, refreshLeaders{})
 	}

@@ -97,7 +97,7 @@ func (r *recovery) onCheckRequest(c *kit.Context, request kit.Request, broker in
 
 // scheduleCheck starts the checkQuorumLoss timer, unless it is running.
 func (r *recovery) scheduleCheck(c *kit.Context) {
-	if r.cluster.peers != nil && !r.timers.Runs(checkQuorumLoss{}) {
+	if r.cluster.peers != nil && !r.timers.IsPending(checkQuorumLoss{}) {
 		r.timers.After(c, quorumCheckDelay, checkQuorumLoss{})
 	}
 }

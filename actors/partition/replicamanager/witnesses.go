@@ -209,7 +209,7 @@ func (w *witnesses) onOffline(c *kit.Context, m raftactor.Offline) {
 
 // scheduleCheck starts the checkWitnesses timer, unless it is running.
 func (w *witnesses) scheduleCheck(c *kit.Context) {
-	if w.cluster.peers != nil && !w.timers.Runs(checkWitnesses{}) {
+	if w.cluster.peers != nil && !w.timers.IsPending(checkWitnesses{}) {
 		w.timers.After(c, witnessCheckDelay, checkWitnesses{})
 	}
 }
