@@ -26,6 +26,7 @@ import (
 type Options struct {
 	NodeID    int32
 	Directory [16]byte         // id of the data directory
+	Identity  Identity         // of the data directory
 	Endpoints []image.Endpoint // where clients reach this broker; if empty, Announce sets them
 	Rack      string
 	ClusterID string            // the data directory's cluster; if "", a new cluster generates an id
@@ -42,7 +43,6 @@ type Options struct {
 
 	// The following fields are needed in a cluster of several nodes. Peers is nil on a single node.
 	Peers       Peers
-	Identity    Identity   // of the data directory
 	Configured  []int32    // nodes that bootstrap the cluster together, including this one
 	RaftAddress string     // where the other nodes reach this one
 	Join        []string   // addresses of the cluster to join; with any, the node never bootstraps
@@ -55,43 +55,40 @@ type Options struct {
 	IsOn          func(systemtopics.Feature) bool          // see controller.Cluster
 }
 
-// Actor keeps the metadata. See the package comment for its card.
+// Actor keeps the metadata. See the package comment for its card and its parts.
 type Actor struct {
-	options         Options
-	planner         *controller.Planner
-	core            kit.Address // the Raft group of the metadata log
-	started         bool        // the group runs, or will once the peers have responded
-	opened          bool        // the group is started
-	peerWaitExpired bool        // the wait for the peers has timed out
-	ready           bool        // this replica leads and takes proposals
-	informed        bool        // a LeaderChanged has arrived, so a described status may be stale
-	image           *image.Image
-	subscribers     []kit.Address
-	reconciler      kit.Address // the subscriber that has set Subscribe.Reconciler
-	proposals       proposals
-	ids             producerIDs
-	membership      membership
-	bootstrap       bootstrap
-	search          search
-	told            bootstrapStatus    // the status last sent to the peers
-	loggedWait      string             // the reason that was logged last
-	differing       map[int32]bool     // peers that have other [[peers]] configured
-	removals        removals           // brokers that are being unregistered
-	voting          []uint64           // voters as last described for a removal; nil if unknown
-	voterPoll       voterPoll          // polls the voters while a promotion is pending
-	ledTerm         uint64             // the last term in which this replica was ready to lead
-	wanted          group.Want         // the target membership last sent to the group
-	linked          raftactor.SetPeers // the peer list last sent to the links
-	asked           int32              // the member last used in place of an unknown leader
-	quorums         kit.Pending[uint64, quorumCaller]
-	versionWaits    map[uint64]*versionWait // by token
-	versionCalls    []versionCall
-	timerAt         time.Time // when the timer of tick goes off
-	timers          resync.Timers
-	links           resync.Links
-	answers         resync.Inbox[link.Returned] // to forwarded changes
-	observed        observed
-	attempts        attempts
+	options Options
+	planner *controller.Planner
+	core    kit.Address // the Raft group of the metadata log
+	links   peerLinks
+	data    dataDirectory
+	timers  resync.Timers
+
+	// The local replica of the metadata log.
+	logState
+	leader      group.LeaderChanged // Ready says that this replica leads and takes proposals.
+	observed    observed
+	members     logMembers
+	voterPoll   voterPoll
+	subscribers subscribers
+
+	// The place of this node in its cluster.
+	statuses   statusExchange
+	linkEvents resync.Links
+	addresses  peerAddresses
+	search     search
+	membership membership
+	loggedWait string // the reason for waiting that was logged last
+
+	// The requests in progress.
+	proposals    proposals
+	timerAt      time.Time // when the timer of tick goes off
+	attempts     attempts
+	answers      resync.Inbox[link.Returned] // to forwarded changes
+	ids          producerIDs
+	quorums      kit.Pending[uint64, quorumCaller]
+	versionWaits versionWaits
+	versionCalls versionCalls
 }
 
 // Spec returns how to spawn the actor. It fails on options that it cannot work with.
@@ -117,32 +114,28 @@ func Spec(options Options) (kit.Spec, error) {
 }
 
 func newActor(options Options, planner *controller.Planner) *Actor {
-	var heard []int32
-	if options.Identity != nil {
-		heard = options.Identity.Heard()
+	core, links := options.Raft.Child(CoreName), peerLinks{Peers: options.Peers, self: options.NodeID}
+	data := dataDirectory{
+		Identity: options.Identity, id: options.Directory, node: options.NodeID,
+		hasPeers: len(options.Configured) > 1,
 	}
-	return &Actor{
-		options:    options,
-		planner:    planner,
-		image:      options.Current.Image(),
-		ids:        producerIDs{waiting: kit.NewStash(maxWaitingForIDs)},
+	a := &Actor{
+		options: options, planner: planner, core: core, links: links, data: data,
+		logState:   logState{image: options.Current.Image()},
+		statuses:   newStatusExchange(&options, links, data),
+		addresses:  peerAddresses{options: &options, links: links},
 		membership: membership{endpoints: options.Endpoints},
-		bootstrap: bootstrap{
-			node:       options.NodeID,
-			directory:  image.TopicID(options.Directory).String(),
-			configured: options.Configured,
-			peers:      make(map[int32]bootstrapStatus),
-			met:        make(map[int32]bool),
-			members:    make(map[int32]bool),
-			before:     heard,
-			joins:      len(options.Join) > 0,
-			listening:  len(options.Configured) == 1,
-		},
-		search:       search{reasons: make(map[string]string)},
-		differing:    make(map[int32]bool),
-		removals:     make(removals),
-		versionWaits: make(map[uint64]*versionWait),
+		ids:        producerIDs{waiting: kit.NewStash(maxWaitingForIDs)},
 	}
+	a.voterPoll = voterPoll{links: links, core: core, current: options.Current, timers: &a.timers}
+	a.members = logMembers{links: links, core: core, poll: &a.voterPoll, removals: make(removals)}
+	a.search = search{
+		options: &options, addresses: &a.addresses, data: data, timers: &a.timers, reasons: make(map[string]string),
+	}
+	a.versionWaits = versionWaits{
+		links: links, health: options.Health, timers: &a.timers, open: make(map[uint64]*versionWait),
+	}
+	return a
 }
 
 // clusterOf returns the state of the brokers as the links and the health monitor know it.
@@ -180,7 +173,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Submit:
 		a.onSubmit(c, m)
 	case AwaitPeers:
-		a.onAwaitPeers(c, m)
+		a.versionWaits.begin(c, m, a.image, a.proposals.take())
 	case AllocateProducerID:
 		a.onAllocate(c, m)
 	case Subscribe:
@@ -206,11 +199,11 @@ func (a *Actor) Receive(c *kit.Context) {
 	case group.LeaderChanged:
 		a.onLeaderChanged(c, m)
 	case DescribeQuorum:
-		a.onDescribeQuorum(c, m)
+		a.describe(c, quorumCaller{replyTo: m.ReplyTo, token: m.Token})
 	case group.MembersDescribed:
 		a.onMembersDescribed(c, m)
 	case group.ReplicaDescribed:
-		a.onReplicaState(c, m)
+		a.voterPoll.onReplicaState(c, m)
 	case group.CaughtUp:
 		a.onCaughtUp(c)
 	case link.Up:
@@ -230,7 +223,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Returned:
 		a.onReturned(c, m)
 	case kit.Terminated:
-		a.onTerminated(m)
+		a.subscribers.remove(m.Who)
 	case kit.Stopping:
 		a.onStopping(c)
 	default:
@@ -246,13 +239,13 @@ func (a *Actor) receiveTimer(c *kit.Context) {
 	case tick:
 		a.onTick(c)
 	case versionWaitExpired:
-		a.endVersionWait(m.token)
+		a.versionWaits.end(m.token)
 	case peerWaitExpired:
-		a.onPeerWaitExpired(c)
+		a.maybeOpenLog(c, true)
 	case listenExpired:
 		a.onListenExpired(c)
 	case discover:
-		a.discover(c)
+		a.search.discover(c, a.logState)
 	case flush:
 		a.flush(c)
 	case sweep:
@@ -262,9 +255,9 @@ func (a *Actor) receiveTimer(c *kit.Context) {
 	case checkRegistration:
 		a.onCheckRegistration(c)
 	case leave:
-		a.onLeave(c, m)
+		a.members.describe(c, a.logState, m.token)
 	case recount:
-		a.onRecount(c)
+		a.voterPoll.onRecount(c)
 	case logWaitReason:
 		a.onLogWaitReason(c, m)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -43,6 +44,17 @@ func (r relay) Receive(c *kit.Context) {
 	}
 }
 
+// usedDirectory is the Identity of a single node that has run before, and has recorded nothing.
+type usedDirectory struct{ Identity }
+
+func (usedDirectory) ClusterID() string                     { return "" }
+func (usedDirectory) Fresh() bool                           { return false }
+func (usedDirectory) InitialVoters() []datadir.InitialVoter { return nil }
+func (usedDirectory) Incarnation() uint32                   { return 0 }
+func (usedDirectory) Heard() []int32                        { return nil }
+func (usedDirectory) Copied() bool                          { return false }
+func (usedDirectory) Adopt() error                          { return nil }
+
 func newStage(t *testing.T) *stage {
 	t.Helper()
 	system, clock := kittest.NewInline(t)
@@ -53,8 +65,9 @@ func newStage(t *testing.T) *stage {
 	s.caller = kittest.NewProbe(system, "caller")
 	s.raft.Spawn(t, "group-meta", kit.Spec{New: func() kit.Actor { return relay{s.core.Address} }})
 	s.options = Options{
-		NodeID: 1, Directory: [16]byte{7}, Endpoints: []image.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}},
-		FS: vfs.NewMem(), Dir: "data/metadata", Raft: s.raft.Address, Current: s.current,
+		NodeID: 1, Directory: [16]byte{7}, Identity: usedDirectory{},
+		Endpoints: []image.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}},
+		FS:        vfs.NewMem(), Dir: "data/metadata", Raft: s.raft.Address, Current: s.current,
 		Random: rand.NewChaCha8([32]byte{1}), Log: zerolog.Nop(),
 	}
 	spec, err := Spec(s.options)

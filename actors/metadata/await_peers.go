@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
 // Submitted says that the local image has a change, but a client may read it back at any node. So whoever
@@ -55,21 +57,16 @@ const versionCallTag = 'v'
 var versionMethod = link.Method[uint64, struct{}]{
 	Service: link.ServiceMetadata,
 	Timeout: AwaitTimeout,
-	Request: link.Codec[uint64]{
-		Encode: func(version uint64) ([]byte, error) {
-			return binary.BigEndian.AppendUint64([]byte{versionCallTag}, version), nil
-		},
-		Decode: func(body []byte) (uint64, error) {
+	Request: link.NewCodec(
+		func(version uint64) []byte { return binary.BigEndian.AppendUint64([]byte{versionCallTag}, version) },
+		func(body []byte) (uint64, error) {
 			if len(body) != 1+8 {
 				return 0, errors.New("the call has no image version")
 			}
 			return binary.BigEndian.Uint64(body[1:]), nil
 		},
-	},
-	Response: link.Codec[struct{}]{
-		Encode: func(struct{}) ([]byte, error) { return nil, nil },
-		Decode: func([]byte) (struct{}, error) { return struct{}{}, nil },
-	},
+	),
+	Response: link.Empty,
 }
 
 var errImageBehind = errors.New("the image has not reached that version")
@@ -83,6 +80,61 @@ type versionWait struct {
 // versionWaitExpired is the timer message that ends a versionWait.
 type versionWaitExpired struct{ token uint64 }
 
+// versionWaits are the AwaitPeers in progress.
+//
+// Invariant: a request is in open, with a running timer, until it is answered.
+type versionWaits struct {
+	links  peerLinks
+	health *health.Monitor // may be nil
+	timers *resync.Timers
+	open   map[uint64]*versionWait // by token
+}
+
+// begin asks the healthy brokers of an image for its version.
+func (w *versionWaits) begin(c *kit.Context, m AwaitPeers, i *image.Image, token uint64) {
+	wait := &versionWait{request: m}
+	for _, broker := range i.Brokers() {
+		if w.isHealthyPeer(broker.ID) {
+			wait.pendingNodes++
+			versionMethod.Send(w.links.Peers, broker.ID, i.Version(), c.Self(), token)
+		}
+	}
+	if wait.pendingNodes == 0 {
+		m.answer()
+		return
+	}
+	w.timers.After(c, AwaitTimeout, versionWaitExpired{token})
+	w.open[token] = wait
+}
+
+// isHealthyPeer reports whether a node is worth waiting for. One that is known to be slow would delay every
+// change by AwaitTimeout.
+func (w *versionWaits) isHealthyPeer(node int32) bool {
+	isLinked := node != w.links.self && w.links.clustered() && w.links.Alive(node)
+	return isLinked && w.health.Grade(node) < health.Impaired
+}
+
+// maybeCountPeer counts the outcome of a call of versionMethod, and returns false for any other call. A
+// failed call counts too: that node is down, slow, or runs an older release.
+func (w *versionWaits) maybeCountPeer(m link.Returned) bool {
+	wait := w.open[m.Token]
+	if wait == nil {
+		return false
+	}
+	if wait.pendingNodes--; wait.pendingNodes == 0 {
+		w.end(m.Token)
+	}
+	return true
+}
+
+func (w *versionWaits) end(token uint64) {
+	if wait := w.open[token]; wait != nil {
+		delete(w.open, token)
+		w.timers.Cancel(versionWaitExpired{token})
+		wait.request.answer()
+	}
+}
+
 // versionCall is a call of versionMethod that waits for the local image. Their number is bounded by the calls
 // that a link may have open, since each is dropped soon after its caller has given up.
 type versionCall struct {
@@ -91,65 +143,22 @@ type versionCall struct {
 	overdue bool // It was there at the last resync.Tick.
 }
 
-func (a *Actor) onAwaitPeers(c *kit.Context, m AwaitPeers) {
-	wait, token := &versionWait{request: m}, a.proposals.take()
-	for _, broker := range a.image.Brokers() {
-		if a.isHealthyPeer(broker.ID) {
-			wait.pendingNodes++
-			versionMethod.Send(a.options.Peers, broker.ID, a.image.Version(), c.Self(), token)
-		}
-	}
-	if wait.pendingNodes == 0 {
-		m.answer()
-		return
-	}
-	a.timers.After(c, AwaitTimeout, versionWaitExpired{token})
-	a.versionWaits[token] = wait
-}
-
-// isHealthyPeer reports whether a node is worth waiting for. One that is known to be slow would delay every
-// change by AwaitTimeout.
-func (a *Actor) isHealthyPeer(node int32) bool {
-	if node == a.options.NodeID || !a.clustered() || !a.options.Peers.Alive(node) {
-		return false
-	}
-	return a.options.Health.Grade(node) < health.Impaired
-}
-
-// maybeCountPeer counts the outcome of a call of versionMethod, and returns false for any other call. A
-// failed call counts too: that node is down, slow, or runs an older release.
-func (a *Actor) maybeCountPeer(m link.Returned) bool {
-	wait := a.versionWaits[m.Token]
-	if wait == nil {
-		return false
-	}
-	if wait.pendingNodes--; wait.pendingNodes == 0 {
-		a.endVersionWait(m.Token)
-	}
-	return true
-}
-
-func (a *Actor) endVersionWait(token uint64) {
-	if wait := a.versionWaits[token]; wait != nil {
-		delete(a.versionWaits, token)
-		a.timers.Cancel(versionWaitExpired{token})
-		wait.request.answer()
-	}
-}
+// versionCalls are the calls of other nodes that wait for the local image.
+type versionCalls []versionCall
 
 func isVersionCall(m link.Incoming) bool { return len(m.Body) > 0 && m.Body[0] == versionCallTag }
 
-func (a *Actor) onVersionCall(m link.Incoming) {
+func (v *versionCalls) accept(m link.Incoming, published uint64) {
 	if version, ok := versionMethod.Accept(m); ok {
-		a.versionCalls = append(a.versionCalls, versionCall{call: m, version: version})
-		a.answerVersionCalls()
+		*v = append(*v, versionCall{call: m, version: version})
+		v.answer(published)
 	}
 }
 
-// answerVersionCalls answers the calls whose version the subscribers have been told of.
-func (a *Actor) answerVersionCalls() {
-	a.versionCalls = slices.DeleteFunc(a.versionCalls, func(waiting versionCall) bool {
-		reached := waiting.version <= a.image.Version()
+// answer answers the calls whose version the subscribers have been told of.
+func (v *versionCalls) answer(published uint64) {
+	*v = slices.DeleteFunc(*v, func(waiting versionCall) bool {
+		reached := waiting.version <= published
 		if reached {
 			versionMethod.Answer(waiting.call, struct{}{}, nil)
 		}
@@ -157,15 +166,15 @@ func (a *Actor) answerVersionCalls() {
 	})
 }
 
-// expireVersionCalls refuses the calls that have waited for a whole tick, as long as their callers do.
-func (a *Actor) expireVersionCalls() {
-	a.versionCalls = slices.DeleteFunc(a.versionCalls, func(waiting versionCall) bool {
+// expire refuses the calls that have waited for a whole tick, as long as their callers do.
+func (v *versionCalls) expire() {
+	*v = slices.DeleteFunc(*v, func(waiting versionCall) bool {
 		if waiting.overdue {
 			waiting.call.Refuse(errImageBehind)
 		}
 		return waiting.overdue
 	})
-	for i := range a.versionCalls {
-		a.versionCalls[i].overdue = true
+	for i := range *v {
+		(*v)[i].overdue = true
 	}
 }

@@ -59,8 +59,8 @@ func TestPeerWithoutAStatusIsNotBlamed(t *testing.T) {
 	inCluster(t, seedOf(t), three, func(w *cluster) {
 		w.formThree()
 		m := w.nodes[1]
-		a := &Actor{options: Options{NodeID: 1, Peers: m}, image: m.current.Image()}
-		if got := a.leaderless(); strings.Contains(got, "directory") {
+		a := newActor(Options{NodeID: 1, Peers: m, Identity: m.dir, Current: NewCurrent()}, nil)
+		if got := a.statuses.leaderless(m.current.Image()); strings.Contains(got, "directory") {
 			t.Errorf("got %q, want nothing about directories", got)
 		}
 	})
@@ -328,8 +328,8 @@ func TestRequestsGoToAnotherMemberEachTime(t *testing.T) {
 	inCluster(t, seedOf(t), three, func(w *cluster) {
 		w.formThree()
 		m := w.nodes[1]
-		a := &Actor{options: Options{NodeID: 1, Peers: m, Current: NewCurrent()}, image: m.current.Image()}
-		a.bootstrap.peers = map[int32]bootstrapStatus{2: {state: link.Member}, 3: {state: link.Member}}
+		a := newActor(Options{NodeID: 1, Peers: m, Identity: m.dir, Current: NewCurrent()}, nil)
+		a.statuses.peers = map[int32]bootstrapStatus{2: {state: link.Member}, 3: {state: link.Member}}
 		for _, want := range []int32{2, 3, 2} {
 			if got, found := a.forwardTarget(); !found || got != want {
 				t.Errorf("got node %d, want %d", got, want)

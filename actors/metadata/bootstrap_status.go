@@ -19,83 +19,111 @@ type Peers interface {
 	Nodes() []int32
 }
 
-// Identity is the durable record in a data directory of how its node bootstrapped or joined a cluster.
-// *datadir.Dir implements it.
-type Identity interface {
-	ID() string
-	ClusterID() string
-	Fresh() bool
-	InitialVoters() []datadir.InitialVoter
-	SetInitialVoters(initialVoters []datadir.InitialVoter) error
-	Incarnation() uint32
-	SetIncarnation(incarnation uint32) error
-	Heard() []int32
-	Hear(nodes []int32) error
+// peerLinks is the published state of the links of this node.
+type peerLinks struct {
+	Peers // nil on a single node
+	self  int32
 }
 
 // clustered reports whether there may be other nodes.
-func (a *Actor) clustered() bool { return a.options.Peers != nil }
+func (l peerLinks) clustered() bool { return l.Peers != nil }
 
-// bootstrapStatus returns the current status of this node.
-func (a *Actor) bootstrapStatus() bootstrapStatus {
-	s := bootstrapStatus{
-		directory:  image.TopicID(a.options.Directory).String(),
-		cluster:    a.image.ClusterID(),
-		configured: a.options.Configured,
-		without:    a.bootstrap.without,
-		hears:      a.clustered() && a.bootstrap.hears(a.reached()),
+// reached returns the peers whose links are up, ascending.
+func (l peerLinks) reached() []int32 {
+	return slices.DeleteFunc(l.Nodes(), func(node int32) bool { return node == l.self || !l.Alive(node) })
+}
+
+// statusExchange sends this node's bootstrap status to its peers, and collects theirs for bootstrap.
+//
+// Invariant: a status in peers has arrived since the last link.Up or link.Down of that peer.
+type statusExchange struct {
+	bootstrap
+	links     peerLinks
+	data      dataDirectory
+	cluster   string          // see Options.ClusterID
+	handshake *link.Self      // gets the status for new links; may be nil
+	told      bootstrapStatus // the status last sent to the peers
+	differing map[int32]bool  // peers that have other [[peers]] configured
+	asked     int32           // the member that nextMember returned last
+}
+
+func newStatusExchange(options *Options, links peerLinks, data dataDirectory) statusExchange {
+	return statusExchange{
+		bootstrap: bootstrap{
+			node: data.node, directory: data.id.String(), configured: options.Configured, before: data.Heard(),
+			peers: make(map[int32]bootstrapStatus), met: make(map[int32]bool), members: make(map[int32]bool),
+			joins: len(options.Join) > 0, listening: !data.hasPeers,
+		},
+		links: links, data: data, cluster: options.ClusterID, handshake: options.Self,
+		differing: make(map[int32]bool),
 	}
-	s.cluster = cmp.Or(s.cluster, a.options.ClusterID)
-	identity := a.options.Identity
-	if identity != nil {
-		s.initialVoters = identity.InitialVoters()
+}
+
+// own returns the current status of this node.
+func (e *statusExchange) own(i *image.Image) bootstrapStatus {
+	s := bootstrapStatus{
+		state:         link.Member,
+		directory:     e.directory,
+		cluster:       cmp.Or(i.ClusterID(), e.cluster),
+		initialVoters: e.data.InitialVoters(),
+		configured:    e.configured,
+		without:       e.without,
+		hears:         e.links.clustered() && e.hears(e.links.reached()),
 	}
 	switch {
 	case s.cluster != "":
-		s.state = link.Member
 	case len(s.initialVoters) > 0:
 		s.state = link.Founded
-	case identity != nil && identity.Fresh():
-		s.state, s.heard = link.Fresh, a.bootstrap.heard()
-	default:
-		s.state = link.Member
+	case e.data.Fresh():
+		s.state, s.heard = link.Fresh, e.heard()
 	}
 	return s
 }
 
-// reached returns the peers whose links are up, ascending.
-func (a *Actor) reached() []int32 {
-	return slices.DeleteFunc(a.options.Peers.Nodes(), func(node int32) bool {
-		return node == a.options.NodeID || !a.options.Peers.Alive(node)
+// reachedMembers returns the reachable peers that have reported themselves as cluster members, ascending.
+func (e *statusExchange) reachedMembers() []int32 {
+	return slices.DeleteFunc(e.links.reached(), func(node int32) bool {
+		return e.peers[node].state != link.Member
 	})
 }
 
-// broadcastStatus sends this node's bootstrap status to all peers, if it has changed.
-func (a *Actor) broadcastStatus(c *kit.Context) {
-	now := a.bootstrapStatus()
-	same := now.state == a.told.state && now.cluster == a.told.cluster && now.hears == a.told.hears &&
-		slices.Equal(now.heard, a.told.heard) && slices.Equal(now.without, a.told.without)
-	if !a.clustered() || same {
+// nextMember returns the reachable members in turn, since a removed node may still believe that it is one.
+func (e *statusExchange) nextMember() (node int32, found bool) {
+	members := e.reachedMembers()
+	if len(members) == 0 {
+		return 0, false
+	}
+	next, _ := slices.BinarySearch(members, e.asked+1)
+	e.asked = members[next%len(members)]
+	return e.asked, true
+}
+
+// broadcast sends this node's bootstrap status to all peers, if it has changed.
+func (e *statusExchange) broadcast(c *kit.Context, i *image.Image) {
+	now := e.own(i)
+	same := now.state == e.told.state && now.cluster == e.told.cluster && now.hears == e.told.hears &&
+		slices.Equal(now.heard, e.told.heard) && slices.Equal(now.without, e.told.without)
+	if !e.links.clustered() || same {
 		return
 	}
-	a.told = now
-	if a.options.Self != nil {
-		hello := a.options.Self.Hello()
+	e.told = now
+	if e.handshake != nil {
+		hello := e.handshake.Hello()
 		hello.State, hello.Cluster, hello.Founders = now.state, now.cluster, nil
 		for _, voter := range now.initialVoters {
 			hello.Founders = append(hello.Founders, link.InitialVoter(voter))
 		}
-		c.Guard(func() { a.options.Self.Publish(hello) })
+		c.Guard(func() { e.handshake.Publish(hello) })
 	}
-	for _, node := range a.options.Peers.Nodes() {
-		a.sendStatus(node, false)
+	for _, node := range e.links.Nodes() {
+		e.send(i, node, false)
 	}
 }
 
-// sendStatus sends this node's bootstrap status to a peer, and with asking requests the peer's in return.
+// send sends this node's bootstrap status to a peer, and with asking requests the peer's in return.
 // The message is lost if the link is down, so both sides ask when a link comes up.
-func (a *Actor) sendStatus(node int32, asking bool) {
-	now := a.bootstrapStatus()
+func (e *statusExchange) send(i *image.Image, node int32, asking bool) {
+	now := e.own(i)
 	message := &metadatapb.Standing{
 		State:      metadatapb.State(now.state), // the numbers are the same
 		Directory:  now.directory,
@@ -106,7 +134,9 @@ func (a *Actor) sendStatus(node int32, asking bool) {
 		Without:    now.without,
 		Heard:      now.heard,
 	}
-	message.Yours, message.YourIncarnation = a.known(node)
+	if broker := i.Broker(node); broker != nil {
+		message.Yours, message.YourIncarnation = image.TopicID(broker.Directory).String(), broker.Incarnation
+	}
 	for _, voter := range now.initialVoters {
 		message.Founders = append(message.Founders, &metadatapb.Founder{
 			Node: voter.Node, Directory: voter.Directory,
@@ -116,46 +146,64 @@ func (a *Actor) sendStatus(node int32, asking bool) {
 	if err != nil {
 		panic("BUG: " + err.Error()) // ids are plain text
 	}
-	a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceMetadata, Body: body})
+	e.links.Link(node).Tell(link.Notice{Service: link.ServiceMetadata, Body: body})
 }
+
+// remember stores the members of a cluster that this node has heard of, while it does not belong to one.
+func (e *statusExchange) remember(c *kit.Context, log logState) {
+	heard := e.heard()
+	if log.started() || slices.Equal(e.data.Heard(), heard) {
+		return
+	}
+	if err := guarded(c, func() error { return e.data.Hear(heard) }); err != nil {
+		// They count for as long as this node runs.
+		c.Log().Warn().Err(err).Msg("cannot store which nodes belong to the cluster")
+	}
+}
+
+// checkPeerConfig logs, once, that this node and a peer are about to bootstrap with different [[peers]].
+func (e *statusExchange) checkPeerConfig(c *kit.Context, i *image.Image, node int32, peer bootstrapStatus) {
+	differ := e.own(i).state == link.Fresh && peer.state == link.Fresh && !e.joins && !peer.hears &&
+		!slices.Equal(peer.configured, e.configured)
+	if differ && !e.differing[node] {
+		c.Log().Error().Int32("node", node).Ints32("here", e.configured).Ints32("there", peer.configured).
+			Msg("nodes have different [[peers]]; give all nodes the same")
+	}
+	e.differing[node] = differ
+}
+
+// Only a node with peers has links, so only such a node gets the messages of the following handlers.
 
 // onUp asks a peer for its state: the last report may be out of date.
 func (a *Actor) onUp(c *kit.Context, m link.Up) {
-	a.links.Note(m.Node, true)
-	if !a.clustered() {
-		return
-	}
-	delete(a.bootstrap.peers, m.Node)
-	a.bootstrap.met[m.Node] = true
-	a.sendStatus(m.Node, true)
-	a.broadcastStatus(c)
+	a.linkEvents.Note(m.Node, true)
+	delete(a.statuses.peers, m.Node)
+	a.statuses.met[m.Node] = true
+	a.statuses.send(a.image, m.Node, true)
+	a.statuses.broadcast(c, a.image)
 	a.flush(c)
-	a.resetVoterPoll(c)
+	a.voterPoll.reset(c)
 }
 
-// onDown drops the status of a peer and decides again, since that peer may have been the reason for
-// waiting.
+// onDown drops the status of a peer and decides again, since that peer may have been the reason for waiting.
 func (a *Actor) onDown(c *kit.Context, m link.Down) {
-	a.links.Note(m.Node, false)
-	if !a.clustered() {
-		return
-	}
-	delete(a.bootstrap.peers, m.Node)
-	a.broadcastStatus(c)
+	a.linkEvents.Note(m.Node, false)
+	delete(a.statuses.peers, m.Node)
+	a.statuses.broadcast(c, a.image)
 	a.advance(c)
-	a.scheduleDiscovery(c)
+	a.search.schedule(c, a.logState)
 }
 
 // onGreeted records a cluster member from its handshake, even if the link is not up yet or is refused. A
 // member that does not know this node yet may later restart with another configuration, and without its
 // disk.
 func (a *Actor) onGreeted(c *kit.Context, hello link.Hello) {
-	if !a.clustered() || a.started || hello.Cluster == "" {
+	if a.started() || hello.Cluster == "" {
 		return
 	}
-	a.bootstrap.members[hello.Node] = true
-	a.remember(c)
-	a.broadcastStatus(c)
+	a.statuses.members[hello.Node] = true
+	a.statuses.remember(c, a.logState)
+	a.statuses.broadcast(c, a.image)
 	a.publishWaitReason(c)
 }
 
@@ -165,7 +213,8 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 		c.Log().Warn().Err(err).Int32("node", m.From).Msg("cannot decode a message from another node")
 		return
 	}
-	if !a.clustered() || a.replaced(c, message.GetYours(), message.GetYourIncarnation()) {
+	if err := a.data.checkReplaced(message.GetYours(), message.GetYourIncarnation()); err != nil {
+		c.Parent().Tell(Removed{Err: err})
 		return
 	}
 	told := bootstrapStatus{
@@ -182,78 +231,55 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 			Node: voter.GetNode(), Directory: voter.GetDirectory(),
 		})
 	}
-	a.bootstrap.recordStatus(m.From, told)
-	a.openLog(c)
-	a.remember(c)
+	a.statuses.recordStatus(m.From, told)
+	a.maybeOpenLog(c, false)
+	a.statuses.remember(c, a.logState)
 	if message.GetAsking() {
-		a.sendStatus(m.From, false)
+		a.statuses.send(a.image, m.From, false)
 	}
-	a.broadcastStatus(c)
-	a.checkPeerConfig(c, m.From, told)
+	a.statuses.broadcast(c, a.image)
+	a.statuses.checkPeerConfig(c, a.image, m.From, told)
 	a.advance(c)
 	a.flush(c)
-}
-
-// remember stores the members of a cluster that this node has heard of, while it does not belong to one.
-func (a *Actor) remember(c *kit.Context) {
-	identity, heard := a.options.Identity, a.bootstrap.heard()
-	if a.started || identity == nil || slices.Equal(identity.Heard(), heard) {
-		return
-	}
-	if err := guarded(c, func() error { return identity.Hear(heard) }); err != nil {
-		// They count for as long as this node runs.
-		c.Log().Warn().Err(err).Msg("cannot store which nodes belong to the cluster")
-	}
-}
-
-// checkPeerConfig logs, once, that this node and a peer are about to bootstrap with different [[peers]].
-func (a *Actor) checkPeerConfig(c *kit.Context, node int32, peer bootstrapStatus) {
-	differ := a.bootstrapStatus().state == link.Fresh && peer.state == link.Fresh && !a.joins() && !peer.hears &&
-		!slices.Equal(peer.configured, a.options.Configured)
-	if differ && !a.differing[node] {
-		c.Log().Error().Int32("node", node).Ints32("here", a.options.Configured).Ints32("there", peer.configured).
-			Msg("nodes have different [[peers]]; give all nodes the same")
-	}
-	a.differing[node] = differ
 }
 
 // advance takes the next bootstrap step of a node with an empty directory, if there is one. While a
 // registration with an existing cluster is pending, the node bootstraps no other.
 func (a *Actor) advance(c *kit.Context) {
 	defer a.publishWaitReason(c)
-	if a.started || !a.clustered() || a.membership.underWay {
+	if a.started() || !a.links.clustered() || a.membership.underWay {
 		return
 	}
-	switch next := a.bootstrap.decide(a.reached()); {
+	switch next := a.statuses.decide(a.links.reached()); {
 	case next.voters != nil:
-		if err := guarded(c, func() error { return a.options.Identity.SetInitialVoters(next.voters) }); err != nil {
+		if err := guarded(c, func() error { return a.data.SetInitialVoters(next.voters) }); err != nil {
 			c.Log().Error().Err(err).Msg("cannot bootstrap the cluster")
 			return
 		}
 		c.Log().Info().Ints32("nodes", nodesOf(next.voters)).Msg("bootstrapping a cluster")
 		a.startLog(c)
-		a.broadcastStatus(c)
+		a.statuses.broadcast(c, a.image)
 	case next.join:
 		a.join(c)
 	}
 }
 
 func (a *Actor) onListenExpired(c *kit.Context) {
-	a.bootstrap.listening = false
+	a.statuses.listening = false
 	a.advance(c)
 }
 
 // onBootstrap handles an operator's request to bootstrap the cluster without some nodes.
 func (a *Actor) onBootstrap(c *kit.Context, m Bootstrap) {
 	err := errClusterKnown
-	if a.clustered() && !a.started {
-		err = a.bootstrap.exclude(m.Without, a.reached())
+	if a.links.clustered() && !a.started() {
+		err = a.statuses.exclude(m.Without, a.links.reached())
 	}
 	m.ReplyTo.Tell(BootstrapAccepted{Token: m.Token, Err: err})
 	if err == nil {
-		c.Log().Info().Ints32("without", a.bootstrap.without).
+		c.Log().Info().Ints32("without", a.statuses.without).
 			Msg("told to bootstrap a cluster without some of the nodes")
-		a.broadcastStatus(c)
+		a.statuses.broadcast(c, a.image)
 		a.advance(c)
 	}
 }

@@ -24,17 +24,17 @@ func (a *Actor) executePlan(c *kit.Context, plan *proposal) {
 	plan.planProgress = planProgress{left: len(moves)}
 	a.proposals.open.Add(plan.token, plan, plan.deadline)
 	for _, move := range moves {
-		one := &proposal{purpose: forPlan, request: move, deadline: plan.deadline, callerToken: plan.token}
-		if !a.propose(c, one) {
-			a.onMoved(c, one, nil, errBusy)
+		change := &proposal{purpose: forPlan, request: move, deadline: plan.deadline, callerToken: plan.token}
+		if !a.propose(c, change) {
+			a.onMoved(c, change, nil, errBusy)
 		}
 	}
 }
 
 // onMoved records the outcome of one reassignment of a plan. A topic that was deleted meanwhile is no
 // error.
-func (a *Actor) onMoved(c *kit.Context, one *proposal, event image.Event, err error) {
-	plan, open := a.proposals.open.Get(one.callerToken)
+func (a *Actor) onMoved(c *kit.Context, change *proposal, event image.Event, err error) {
+	plan, open := a.proposals.open.Get(change.callerToken)
 	if !open {
 		return // its deadline came first
 	}

@@ -80,22 +80,28 @@ func (q quorumCaller) answer(quorum *metadatapb.Quorum, i *image.Image, err erro
 	forwardMethod.Answer(link.Incoming{ReplyTo: q.replyTo, Token: q.token}, outcome, nil)
 }
 
-func (a *Actor) onDescribeQuorum(c *kit.Context, m DescribeQuorum) {
-	a.describe(c, quorumCaller{replyTo: m.ReplyTo, token: m.Token})
+// relay answers with the controller's response.
+func (q quorumCaller) relay(m link.Returned, i *image.Image) {
+	outcome, err := forwardMethod.Result(m)
+	if err != nil || outcome.GetCode() != int32(protocol.None) || outcome.GetQuorum() == nil {
+		q.answer(nil, i, errNotController)
+		return
+	}
+	q.answer(outcome.GetQuorum(), i, nil)
 }
 
 // describe queries the local Raft group if it leads, and otherwise the controller. A request from another
 // broker is not forwarded again: that broker believed this one to be the leader.
 func (a *Actor) describe(c *kit.Context, q quorumCaller) {
 	node, found := a.forwardTarget()
-	if a.quorums.Len() >= maxQuorums || !a.ready && (q.peer || !found) {
+	if a.quorums.Len() >= maxQuorums || !a.leader.Ready && (q.peer || !found) {
 		q.answer(nil, a.image, errNotController)
 		return
 	}
 	token := a.proposals.take()
 	a.quorums.Add(token, q, c.Now().Add(quorumTimeout))
 	c.After(quorumTimeout, tick{})
-	if a.ready {
+	if a.leader.Ready {
 		a.core.Tell(group.DescribeMembers{ReplyTo: c.Self(), Token: token})
 		return
 	}
@@ -125,28 +131,19 @@ func (a *Actor) onMembersDescribed(c *kit.Context, m group.MembersDescribed) {
 	q.answer(quorum, a.image, nil)
 }
 
-func (a *Actor) onQuorumReturned(q quorumCaller, m link.Returned) {
-	outcome, err := forwardMethod.Result(m)
-	if err != nil || outcome.GetCode() != int32(protocol.None) || outcome.GetQuorum() == nil {
-		q.answer(nil, a.image, errNotController)
-		return
-	}
-	q.answer(outcome.GetQuorum(), a.image, nil)
-}
-
 // quorumFrom converts the leader's response to a Quorum, adding the directory ids from the image.
 func quorumFrom(stored *metadatapb.Quorum, i *image.Image) Quorum {
 	quorum := Quorum{Leader: stored.GetLeader(), Epoch: stored.GetEpoch(), HighWatermark: stored.GetCommit()}
-	for _, one := range stored.GetMembers() {
-		replica := image.ReplicaID(one.GetReplica())
+	for _, described := range stored.GetMembers() {
+		replica := image.ReplicaID(described.GetReplica())
 		member := QuorumMember{
-			Node: replica.Broker(), End: one.GetEnd(),
-			LastFetch: timeOf(one.GetLastFetchMs()), CaughtUpAt: timeOf(one.GetLastCaughtUpMs()),
+			Node: replica.Broker(), End: described.GetEnd(),
+			LastFetch: timeOf(described.GetLastFetchMs()), CaughtUpAt: timeOf(described.GetLastCaughtUpMs()),
 		}
 		if broker := i.Broker(member.Node); broker != nil && broker.Replica() == replica {
 			member.Directory = broker.Directory
 		}
-		if one.GetObserver() {
+		if described.GetObserver() {
 			quorum.Observers = append(quorum.Observers, member)
 		} else {
 			quorum.Voters = append(quorum.Voters, member)

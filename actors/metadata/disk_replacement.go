@@ -20,8 +20,8 @@ import (
 const diskCheckFormat = 2
 
 // maybeCheckDisk starts the disk replacement check if a registration needs one, and reports whether it did.
-func (a *Actor) maybeCheckDisk(c *kit.Context, one *proposal) bool {
-	r, is := one.request.(controller.RegisterBroker)
+func (a *Actor) maybeCheckDisk(c *kit.Context, change *proposal) bool {
+	r, is := change.request.(controller.RegisterBroker)
 	if !is || !r.Empty || r.CheckedVersion != 0 || a.options.Replicas.IsZero() ||
 		!a.image.Reads(diskCheckFormat) {
 		return false
@@ -30,32 +30,53 @@ func (a *Actor) maybeCheckDisk(c *kit.Context, one *proposal) bool {
 	if known == nil || known.Directory == r.Directory {
 		return false
 	}
-	one.checksDisk = true
-	a.options.Replicas.Tell(CheckDiskReplacement{Broker: r.ID, ReplyTo: c.Self(), Token: one.token})
+	change.checksDisk = true
+	a.options.Replicas.Tell(CheckDiskReplacement{Broker: r.ID, ReplyTo: c.Self(), Token: change.token})
 	return true
 }
 
 // onDiskChecked proposes, retries or rejects a registration according to the result of its check.
 func (a *Actor) onDiskChecked(c *kit.Context, m DiskReplacementChecked) {
-	one, open := a.proposals.open.Get(m.Token)
-	if !open || !one.checksDisk {
+	change, open := a.proposals.open.Get(m.Token)
+	if !open || !change.checksDisk {
 		return // the request has timed out
 	}
-	one.checksDisk = false
-	r := one.request.(controller.RegisterBroker)
-	if m.Err == nil && a.ready && len(m.Needed)+len(m.Unsure) == 0 {
+	change.checksDisk = false
+	r := change.request.(controller.RegisterBroker)
+	if m.Err == nil && a.leader.Ready && len(m.Needed)+len(m.Unsure) == 0 {
 		r.CheckedVersion = m.Version
-		one.request = r
-		a.send(c, one)
+		change.request = r
+		a.send(c, change)
 		return
 	}
 	a.proposals.open.Take(m.Token)
 	switch {
-	case m.Err != nil || !a.ready:
-		a.retry(c, one)
+	case m.Err != nil || !a.leader.Ready:
+		a.retry(c, change)
 	case len(m.Needed) > 0:
-		a.settle(c, one, nil, controller.DiskNeededError(r.ID, m.Needed))
+		a.settle(c, change, nil, controller.DiskNeededError(r.ID, m.Needed))
 	default:
-		a.settle(c, one, nil, controller.DiskUncheckedError(r.ID, m.Unsure, m.Waits))
+		a.settle(c, change, nil, controller.DiskUncheckedError(r.ID, m.Unsure, m.Waits))
 	}
+}
+
+// A registration that may replace a data directory needs a leadership check first. An entry in the log can
+// be committed much later, when it is no longer true:
+//
+//	1 (leader)                          2, 3 (their disks are not mounted)
+//	                          <──────── register with empty directories
+//	appends that to its log, but
+//	has no quorum to commit it          restart with their disks
+//	commits it with 2         ────────> the whole disk of 3 counts as replaced
+//
+// So such a registration is proposed only right after a quorum has confirmed this leader, and only if the
+// broker still runs on that directory, which the planner checks. A risk remains: the quorum may be lost
+// between the confirmation and the commit, and the old disks may return before the quorum does. That loses
+// no data, since the other brokers had every record when they were checked, but the node has to replicate
+// everything again.
+
+// replaces reports whether a change may replace the data directory of a broker.
+func replaces(request any) bool {
+	registration, is := request.(controller.RegisterBroker)
+	return is && registration.Empty
 }

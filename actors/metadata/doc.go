@@ -26,6 +26,25 @@
 //	          CheckDiskReplacement, ControllerChanged, DrainRequested; raftactor.Offline, raftactor.Online
 //	          and Removed to its parent
 //
+// # Parts
+//
+// Actor carries a change from its request to its answer (submit.go, forward.go), registers this broker
+// (registration.go), and starts the local replica (local_replica.go, with the table of logPhase). All other
+// state belongs to a part. A part knows only lower parts, and gets the image and the phase as a logState.
+//
+//	proposals       proposals.go         the changes in progress
+//	attempts        unanswered.go        the changes that were sent and have no answer yet
+//	producerIDs     producer_ids.go      this broker's block of producer ids
+//	subscribers     publish.go           who is told of each image
+//	versionWaits    await_peers.go       waits for the images of other nodes; versionCalls has their waits
+//	dataDirectory   stale_directory.go   what the data directory records about this node
+//	statusExchange  bootstrap_status.go  the bootstrap status of this node and of its peers
+//	peerAddresses   peer_addresses.go    the addresses that the links and the disk have
+//	search          discover.go          the rounds of discovery requests
+//	logMembers      voters.go            the target membership of the log; unregister.go has its removals
+//	voterPoll       pending_voters.go    the voters that the local replica knows
+//	observed        resync.go            what the Raft group had published at the last tick
+//
 // # Bootstrapping or joining a cluster
 //
 // A node with the setting join asks to be accepted, and never bootstraps; see package discovery. A node

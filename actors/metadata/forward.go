@@ -3,7 +3,6 @@ package metadata
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -57,136 +56,99 @@ func SubmitAt(ctx context.Context, links link.Links, node int32, request any) (d
 
 // forwardTarget returns the node to forward requests to while this node is not the controller. That is the
 // controller if it is reachable, and otherwise a cluster member, which may know or reach the controller.
-// The members are tried in turn, since a removed node may still believe that it is a member.
 func (a *Actor) forwardTarget() (int32, bool) {
-	if !a.clustered() {
-		return 0, false
-	}
 	leader := a.options.Current.Controller()
-	if leader == a.options.NodeID {
-		return 0, false // and will be ready soon
+	if !a.links.clustered() || leader == a.options.NodeID {
+		return 0, false // This node will be ready soon.
 	}
-	if leader != NoController && a.options.Peers.Alive(leader) {
+	if leader != NoController && a.links.Alive(leader) {
 		return leader, true
 	}
-	members := slices.DeleteFunc(a.reached(), func(node int32) bool {
-		return a.bootstrap.peers[node].state != link.Member
-	})
-	if len(members) == 0 {
-		return 0, false
-	}
-	next, _ := slices.BinarySearch(members, a.asked+1)
-	a.asked = members[next%len(members)]
-	return a.asked, true
+	return a.statuses.nextMember()
 }
 
 // forward sends a change to another node.
-func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
-	_, grows := one.request.(controller.AddReplicas)
-	if grows && controller.IsPlan(a.image, one.request) { // Older versions cannot decode the request.
-		a.proposals.open.Take(one.token)
-		a.executePlan(c, one)
+func (a *Actor) forward(c *kit.Context, change *proposal, node int32) {
+	_, grows := change.request.(controller.AddReplicas)
+	if grows && controller.IsPlan(a.image, change.request) { // Older versions cannot decode the request.
+		a.proposals.open.Take(change.token)
+		a.executePlan(c, change)
 		return
 	}
-	if err := controller.CheckFormat(a.image, one.request); err != nil {
-		a.end(c, one, err)
+	if err := controller.CheckFormat(a.image, change.request); err != nil {
+		a.end(c, change, err)
 		return
 	}
-	question, can := controller.EncodeRequest(controller.Downgrade(one.request, a.image.Broker(node)))
+	question, can := controller.EncodeRequest(controller.Downgrade(change.request, a.image.Broker(node)))
 	if !can {
-		a.end(c, one, errNotController)
+		a.end(c, change, errNotController)
 		return
 	}
-	remaining := max(one.deadline.Sub(c.Now()), time.Millisecond)
-	question.Hops, question.TimeoutMs = one.hops+1, remaining.Milliseconds()
-	a.noteSent(one, true)
+	remaining := max(change.deadline.Sub(c.Now()), time.Millisecond)
+	question.Hops, question.TimeoutMs = change.hops+1, remaining.Milliseconds()
+	a.attempts.add(change, a.image, a.leader.Term, true)
 	replyTo := a.answers.Address(c.Self())
-	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, replyTo, one.token)
+	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, replyTo, change.token)
 	if err != nil {
-		a.end(c, one, protocol.Errorf(protocol.InvalidRequest, "The request cannot be passed on: %v", err))
+		a.end(c, change, protocol.Errorf(protocol.InvalidRequest, "The request cannot be passed on: %v", err))
 	}
 }
 
 // end fails a proposal with err, if it is still open.
-func (a *Actor) end(c *kit.Context, one *proposal, err error) {
-	if _, open := a.proposals.open.Take(one.token); open {
-		a.settle(c, one, nil, err)
+func (a *Actor) end(c *kit.Context, change *proposal, err error) {
+	if _, open := a.proposals.open.Take(change.token); open {
+		a.settle(c, change, nil, err)
 	}
 }
 
 // onReturned handles the answer of another node.
 func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	if q, open := a.quorums.Take(m.Token); open {
-		a.onQuorumReturned(q, m)
-		return
-	}
-	if !a.maybeCountPeer(m) {
+		q.relay(m, a.image)
+	} else if !a.versionWaits.maybeCountPeer(m) {
 		a.answers.Drain(c, a.onForwardReturned)
 	}
 }
 
 func (a *Actor) onForwardReturned(c *kit.Context, m link.Returned) {
-	one, open := a.proposals.open.Take(m.Token)
+	change, open := a.proposals.takeAnswered(m.Token)
 	if !open {
 		return // its deadline came first
 	}
-	one.attempt = nil
-	if m.Err != nil {
-		a.onCallFailed(c, one, m.Err)
-		return
-	}
 	outcome, err := forwardMethod.Result(m)
-	if err != nil {
-		c.Log().Error().Err(err).Msg("cannot decode the controller's answer")
-		a.settle(c, one, nil, errLostLeadership)
-		return
+	code := protocol.Code(outcome.GetCode())
+	var event image.Event
+	if err == nil && code == protocol.None && !outcome.GetNotBegun() {
+		event, err = image.DecodeEvent(outcome.GetEvent())
 	}
-	a.onOutcome(c, one, outcome)
+	switch {
+	case m.Err != nil:
+		a.onCallFailed(c, change, m.Err)
+	case err != nil:
+		c.Log().Error().Err(err).Msg("cannot decode the controller's answer")
+		a.settle(c, change, nil, errLostLeadership)
+	case outcome.GetNotBegun():
+		a.retry(c, change)
+	case code != protocol.None:
+		a.settle(c, change, nil, &protocol.Error{Code: code, Message: outcome.GetMessage()})
+	default:
+		change.remoteResult = &remoteResult{version: outcome.GetVersion(), event: event}
+		joining := change.purpose == forRegistering && !a.started()
+		if change.purpose == forPeer || joining || change.remoteResult.version <= a.image.Version() {
+			a.settle(c, change, event, nil)
+		} else {
+			a.proposals.wait(change)
+		}
+	}
 }
 
 // onCallFailed retries or fails a forwarded change that got no response.
-func (a *Actor) onCallFailed(c *kit.Context, one *proposal, err error) {
+func (a *Actor) onCallFailed(c *kit.Context, change *proposal, err error) {
 	unsent := errors.Is(err, link.ErrDown) || errors.Is(err, link.ErrBusy) || errors.Is(err, kit.ErrStopped)
-	switch {
-	case unsent:
-		a.retry(c, one)
-	case !one.idempotent():
-		a.settle(c, one, nil, errLostLeadership)
-	case one.purpose == forPeer:
-		a.settle(c, one, nil, errNotController) // the caller retries
-	default:
-		a.retry(c, one)
-	}
-}
-
-func (a *Actor) onOutcome(c *kit.Context, one *proposal, outcome *metadatapb.Outcome) {
-	if outcome.GetNotBegun() {
-		a.retry(c, one)
-		return
-	}
-	if code := protocol.Code(outcome.GetCode()); code != protocol.None {
-		a.settle(c, one, nil, &protocol.Error{Code: code, Message: outcome.GetMessage()})
-		return
-	}
-	event, err := image.DecodeEvent(outcome.GetEvent())
-	if err != nil {
-		c.Log().Error().Err(err).Msg("cannot decode the controller's answer")
-		a.settle(c, one, nil, errLostLeadership)
-		return
-	}
-	one.remoteResult = &remoteResult{version: outcome.GetVersion(), event: event}
-	joining := one.purpose == forRegistering && !a.started
-	if one.purpose == forPeer || joining || one.remoteResult.version <= a.image.Version() {
-		a.settle(c, one, event, nil)
-		return
-	}
-	a.proposals.wait(one)
-}
-
-// settleApplied answers the forwarded changes that the local image now includes.
-func (a *Actor) settleApplied(c *kit.Context) {
-	for _, one := range a.proposals.reached(a.image.Version()) {
-		a.settle(c, one, one.remoteResult.event, nil)
+	if unsent || change.idempotent() {
+		a.retry(c, change)
+	} else {
+		a.settle(c, change, nil, errLostLeadership)
 	}
 }
 
@@ -194,7 +156,7 @@ func (a *Actor) settleApplied(c *kit.Context) {
 // forward it, the response makes the sender retry.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	if isVersionCall(m) {
-		a.onVersionCall(m)
+		a.versionCalls.accept(m, a.image.Version())
 		return
 	}
 	question, ok := forwardMethod.Accept(m)
@@ -210,36 +172,32 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		m.Refuse(err)
 		return
 	}
-	one := &proposal{
+	change := &proposal{
 		purpose: forPeer, request: request, replyTo: m.ReplyTo, callerToken: m.Token, hops: question.GetHops(),
 		deadline: c.Now().Add(time.Duration(question.GetTimeoutMs()) * time.Millisecond),
 	}
 	leader := a.options.Current.Controller()
+	canForward := change.hops < maxHops && a.links.clustered() && leader != NoController &&
+		leader != a.options.NodeID && leader != m.From && a.links.Alive(leader)
 	switch {
-	case a.ready:
-		if !a.propose(c, one) {
-			a.answer(c, one, nil, errNotController)
-		}
-	case one.hops >= maxHops || !a.clustered() || leader == NoController || leader == a.options.NodeID ||
-		leader == m.From || !a.options.Peers.Alive(leader):
-		a.answer(c, one, nil, errNotController)
-	case !a.proposals.hold(one):
-		a.answer(c, one, nil, errNotController)
-	default:
+	case a.leader.Ready && a.propose(c, change):
+	case !a.leader.Ready && canForward && a.proposals.hold(change):
 		a.arm(c)
-		a.forward(c, one, leader)
+		a.forward(c, change, leader)
+	default:
+		change.answerPeer(c, a.image.Version(), nil, errNotController)
 	}
 }
 
-// answer sends the outcome to another node. The version is that of the image here, which has the change: the
-// caller waits until its own image has that version.
-func (a *Actor) answer(c *kit.Context, one *proposal, event image.Event, err error) {
+// answerPeer sends the outcome to another node. The version is that of the image here, which has the change:
+// the caller waits until its own image has that version.
+func (p *proposal) answerPeer(c *kit.Context, version uint64, event image.Event, err error) {
 	if _, is := event.(image.ReassignmentCompleted); is {
 		event = nil // The caller does not read the event, which holds the whole topic.
 	}
-	outcome := &metadatapb.Outcome{Version: a.image.Version(), Event: image.EncodeEvent(event)}
-	if one.remoteResult != nil {
-		outcome.Version = one.remoteResult.version
+	outcome := &metadatapb.Outcome{Version: version, Event: image.EncodeEvent(event)}
+	if p.remoteResult != nil {
+		outcome.Version = p.remoteResult.version
 	}
 	if err != nil {
 		outcome.Code, outcome.NotBegun = int32(protocol.CodeOf(err)), errors.Is(err, errNotController)
@@ -248,7 +206,7 @@ func (a *Actor) answer(c *kit.Context, one *proposal, event image.Event, err err
 			outcome.Message = *text
 		}
 	}
-	call := link.Incoming{ReplyTo: one.replyTo, Token: one.callerToken}
+	call := link.Incoming{ReplyTo: p.replyTo, Token: p.callerToken}
 	if err := forwardMethod.TryAnswer(call, outcome); err != nil {
 		c.Log().Error().Err(err).Msg("cannot encode the outcome of a metadata change")
 		call.Refuse(err)

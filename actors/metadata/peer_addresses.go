@@ -7,44 +7,56 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor"
 )
 
-// syncPeers sends the addresses of the other nodes to the links and stores them, if they have changed.
-func (a *Actor) syncPeers(c *kit.Context) {
-	if !a.clustered() {
-		return
-	}
-	a.options.Current.Addresses.ExpireHints(a.options.Peers.Hello, c.Now())
-	peers, nonMembers := a.peerAddresses(), a.nonMembers()
-	if !slices.Equal(peers, a.linked.Peers) || !slices.Equal(nonMembers, a.linked.NonMembers) {
-		a.linked = raftactor.SetPeers{Peers: peers, NonMembers: nonMembers}
-		a.options.Raft.Tell(a.linked)
-	}
-	a.storeAddresses(c)
+// peerAddresses keeps the links and the data directory supplied with the addresses of the other nodes.
+//
+// Invariant: linked is what the Raft host was last told, and stored is what the disk has.
+type peerAddresses struct {
+	options     *Options
+	links       peerLinks
+	linked      raftactor.SetPeers
+	stored      map[int32]string
+	storeFailed bool // The last attempt has failed, and that is logged.
 }
 
-// storeAddresses keeps the newest addresses for the next start. After a failure it is tried again with each
-// change of the metadata. A directory that belongs to no cluster stays empty.
-func (a *Actor) storeAddresses(c *kit.Context) {
-	s, newest := &a.search, a.options.Current.Addresses.Newest(a.image)
-	if a.options.Discoverer == nil || !a.started || maps.Equal(newest.Nodes, s.stored) {
+// sync sends the addresses of the other nodes to the links and stores them, if they have changed.
+func (p *peerAddresses) sync(c *kit.Context, log logState) {
+	if !p.links.clustered() {
 		return
 	}
-	err := guarded(c, func() error { return a.options.Discoverer.Store(newest) })
+	p.options.Current.Addresses.ExpireHints(p.links.Hello, c.Now())
+	peers, nonMembers := p.others(log.image), p.nonMembers(log.image)
+	if !slices.Equal(peers, p.linked.Peers) || !slices.Equal(nonMembers, p.linked.NonMembers) {
+		p.linked = raftactor.SetPeers{Peers: peers, NonMembers: nonMembers}
+		p.options.Raft.Tell(p.linked)
+	}
+	p.store(c, log)
+}
+
+// store keeps the newest addresses for the next start. After a failure it is tried again with each
+// change of the metadata. A directory that belongs to no cluster stays empty.
+func (p *peerAddresses) store(c *kit.Context, log logState) {
+	newest := p.options.Current.Addresses.Newest(log.image)
+	if p.options.Discoverer == nil || !log.started() || maps.Equal(newest.Nodes, p.stored) {
+		return
+	}
+	err := guarded(c, func() error { return p.options.Discoverer.Store(newest) })
 	if err == nil {
-		s.stored = newest.Nodes
-	} else if !s.storeFailed {
+		p.stored = newest.Nodes
+	} else if !p.storeFailed {
 		c.Log().Warn().Err(err).Msg("cannot store the addresses of the other nodes")
 	}
-	s.storeFailed = err != nil
+	p.storeFailed = err != nil
 }
 
-// peerAddresses returns the other brokers that are registered or expected, ascending.
-func (a *Actor) peerAddresses() (peers []raftactor.Peer) {
-	for node, address := range kit.InOrder(a.options.Current.Addresses.All(a.image)) {
-		if node != a.options.NodeID {
-			address = cmp.Or(a.options.Current.Addresses.Hint(node), address)
+// others returns the other brokers that are registered or expected, ascending.
+func (p *peerAddresses) others(i *image.Image) (peers []raftactor.Peer) {
+	for node, address := range kit.InOrder(p.options.Current.Addresses.All(i)) {
+		if node != p.options.NodeID {
+			address = cmp.Or(p.options.Current.Addresses.Hint(node), address)
 			peers = append(peers, raftactor.Peer{Node: node, Address: address})
 		}
 	}
@@ -52,55 +64,64 @@ func (a *Actor) peerAddresses() (peers []raftactor.Peer) {
 }
 
 // locate dials a member where it says that it is, and notes the nodes that it reaches and this node does not.
-func (a *Actor) locate(c *kit.Context, member *discovery.Member) {
+func (p *peerAddresses) locate(c *kit.Context, log logState, member *discovery.Member) {
 	if member == nil {
 		return
 	}
-	addresses := &a.options.Current.Addresses
-	if hello, up := a.options.Peers.Hello(member.Node); up && hello.Raft != member.Raft {
+	addresses := &p.options.Current.Addresses
+	if hello, up := p.links.Hello(member.Node); up && hello.Raft != member.Raft {
 		return // The process that is linked keeps its place.
 	}
 	now := c.Now()
-	c.Guard(func() { addresses.AddHint(a.image, *member, now) })
-	a.syncPeers(c)
+	c.Guard(func() { addresses.AddHint(log.image, *member, now) })
+	p.sync(c, log)
 	if addresses.Hint(member.Node) != member.Raft {
 		return // The node is unknown, or was removed.
 	}
 	for node, address := range kit.InOrder(member.Linked) {
-		if node != a.options.NodeID && !a.options.Peers.Alive(node) {
+		if node != p.options.NodeID && !p.links.Alive(node) {
 			addresses.NoteCaller(address)
 		}
 	}
 }
 
 // missesPeer reports whether the link to any other broker is down.
-func (a *Actor) missesPeer() bool {
-	return slices.ContainsFunc(a.linked.Peers, func(peer raftactor.Peer) bool {
-		return !a.options.Peers.Alive(peer.Node)
+func (p *peerAddresses) missesPeer() bool {
+	return slices.ContainsFunc(p.linked.Peers, func(peer raftactor.Peer) bool {
+		return !p.links.Alive(peer.Node)
 	})
 }
 
 // reaches reports whether an address is that of this node or of a linked one.
-func (a *Actor) reaches(address string) bool {
-	return address == a.options.RaftAddress || slices.ContainsFunc(a.reached(), func(node int32) bool {
-		hello, _ := a.options.Peers.Hello(node) // A link that has just gone down has no address.
+func (p *peerAddresses) reaches(address string) bool {
+	return address == p.options.RaftAddress || slices.ContainsFunc(p.links.reached(), func(node int32) bool {
+		hello, _ := p.links.Hello(node) // A link that has just gone down has no address.
 		return hello.Raft == address
 	})
 }
 
 // moved reports whether the cluster knows this node under another Raft address.
-func (a *Actor) moved() bool {
-	known := a.options.Current.Addresses.Newest(a.image).Nodes[a.options.NodeID]
-	return known != "" && known != a.options.RaftAddress
+func (p *peerAddresses) moved(i *image.Image) bool {
+	known := p.options.Current.Addresses.Newest(i).Nodes[p.options.NodeID]
+	return known != "" && known != p.options.RaftAddress
 }
 
 // nonMembers returns the configured nodes that do not belong to the cluster, because they were removed or
 // never joined. A node that wants to join connects by itself.
-func (a *Actor) nonMembers() (nodes []int32) {
-	for _, node := range a.options.Configured {
-		if node != a.options.NodeID && a.image.HasBrokers() && !a.image.Known(node) {
+func (p *peerAddresses) nonMembers(i *image.Image) (nodes []int32) {
+	for _, node := range p.options.Configured {
+		if node != p.options.NodeID && i.HasBrokers() && !i.Known(node) {
 			nodes = append(nodes, node)
 		}
 	}
 	return nodes
+}
+
+// repeat tells the Raft host the addresses again if it has no link for one of them.
+func (p *peerAddresses) repeat() {
+	nodes := p.links.Nodes()
+	lacksLink := func(to raftactor.Peer) bool { return to.Address != "" && !slices.Contains(nodes, to.Node) }
+	if slices.ContainsFunc(p.linked.Peers, lacksLink) {
+		p.options.Raft.Tell(p.linked)
+	}
 }

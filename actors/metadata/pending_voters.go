@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
 // A joining broker registers as a learner of the metadata log and is promoted to a voter later. Until then
@@ -24,9 +25,15 @@ import (
 // recountBackoff paces the polls.
 var recountBackoff = backoff.Policy{Min: 10 * time.Millisecond, Max: time.Second}
 
-// voterPoll is the timer and backoff for polling the voters.
+// voterPoll publishes the voters that the local replica knows.
+//
+// Invariant: once it has started, a recount is scheduled whenever it has last found a promotion pending.
 type voterPoll struct {
-	pause time.Duration
+	links   peerLinks
+	core    kit.Address // the Raft group
+	current *Current
+	timers  *resync.Timers
+	pause   time.Duration
 }
 
 // PendingVoters returns the brokers that should be voters of the metadata log and, as far as the local
@@ -44,54 +51,53 @@ func (c *Current) PendingVoters() (brokers []int32) {
 	return brokers
 }
 
-// startVoterPoll starts polling. Until the replica responds, no broker counts as a voter, unless an earlier
+// start starts polling. Until the replica responds, no broker counts as a voter, unless an earlier
 // incarnation of this actor has published the voters.
-func (a *Actor) startVoterPoll(c *kit.Context) {
-	if a.clustered() {
-		a.options.Current.voters.CompareAndSwap(nil, new([]uint64))
-		a.resetVoterPoll(c)
+func (p *voterPoll) start(c *kit.Context) {
+	if p.links.clustered() {
+		p.current.voters.CompareAndSwap(nil, new([]uint64))
+		p.reset(c)
 	}
 }
 
-// resetVoterPoll polls at once and resets the backoff. It is called after events that may lead to a
-// promotion.
-func (a *Actor) resetVoterPoll(c *kit.Context) {
-	a.timers.Cancel(recount{})
-	a.voterPoll.pause = 0
-	a.onRecount(c)
+// reset polls at once and resets the backoff. It is called after events that may lead to a promotion.
+func (p *voterPoll) reset(c *kit.Context) {
+	p.timers.Cancel(recount{})
+	p.pause = 0
+	p.onRecount(c)
 }
 
 // onRecount polls if a promotion is pending. The next poll does not wait for the reply, which may be lost.
-func (a *Actor) onRecount(c *kit.Context) {
-	if a.awaitVotes(c) {
-		a.askVoters(c)
+func (p *voterPoll) onRecount(c *kit.Context) {
+	if p.awaitVotes(c) {
+		p.ask(c)
 	}
 }
 
 // awaitVotes schedules the next poll if a promotion is pending, and reports whether one is.
-func (a *Actor) awaitVotes(c *kit.Context) bool {
-	missing := len(a.options.Current.PendingVoters()) > 0
-	if s := &a.voterPoll; missing && !a.timers.IsPending(recount{}) {
-		s.pause = recountBackoff.Next(s.pause)
-		a.timers.After(c, s.pause, recount{})
+func (p *voterPoll) awaitVotes(c *kit.Context) bool {
+	missing := len(p.current.PendingVoters()) > 0
+	if missing && !p.timers.IsPending(recount{}) {
+		p.pause = recountBackoff.Next(p.pause)
+		p.timers.After(c, p.pause, recount{})
 	}
 	return missing
 }
 
-// askVoters polls once. It is also called when a broker may have been demoted unnoticed: while this node
+// ask polls once. It is also called when a broker may have been demoted unnoticed: while this node
 // was down, for a removal that was cancelled, or before another broker's departure made it a target voter
 // again.
-func (a *Actor) askVoters(c *kit.Context) {
-	if a.clustered() {
-		a.core.Tell(group.DescribeReplica{ReplyTo: c.Self()})
+func (p *voterPoll) ask(c *kit.Context) {
+	if p.links.clustered() {
+		p.core.Tell(group.DescribeReplica{ReplyTo: c.Self()})
 	}
 }
 
 // onReplicaState publishes the voters. It ignores a joint configuration, in which the outgoing voters are
 // still needed.
-func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
+func (p *voterPoll) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
 	if all := m.State.Memberships; m.Err == nil && len(all) > 0 && len(all[0].Outgoing) == 0 {
-		c.Guard(func() { a.options.Current.voters.Store(&all[0].Voters) })
-		a.awaitVotes(c)
+		c.Guard(func() { p.current.voters.Store(&all[0].Voters) })
+		p.awaitVotes(c)
 	}
 }

@@ -39,7 +39,7 @@ type proposal struct {
 	replyTo     kit.Address // the caller
 	callerToken uint64      // token of the caller, or of the plan
 	hops        uint32      // how often it has been forwarded
-	confirming  bool        // awaits a leadership check: see confirm_leader.go
+	confirming  bool        // awaits a leadership check: see disk_replacement.go
 	expands     bool        // becomes many reassignments: see bulk_reassignment.go
 	checksDisk  bool        // awaits DiskReplacementChecked: see disk_replacement.go
 	attempt     *attempt    // nil unless an answer is due: see unanswered.go
@@ -98,28 +98,36 @@ func (p *proposals) take() uint64 {
 }
 
 // add registers and queues a change. It returns false at maxProposals.
-func (p *proposals) add(one *proposal) bool {
-	if !p.hold(one) {
+func (p *proposals) add(change *proposal) bool {
+	if !p.hold(change) {
 		return false
 	}
-	p.queued = append(p.queued, one)
+	p.queued = append(p.queued, change)
 	return true
 }
 
 // hold registers a change that the caller sends at once. It returns false at maxProposals.
-func (p *proposals) hold(one *proposal) bool {
+func (p *proposals) hold(change *proposal) bool {
 	if p.open.Len() >= maxProposals {
 		return false
 	}
-	one.token = p.take()
-	p.open.Add(one.token, one, one.deadline)
+	change.token = p.take()
+	p.open.Add(change.token, change, change.deadline)
 	return true
 }
 
+// takeAnswered removes the change whose attempt has been answered, and reports whether it was still open.
+func (p *proposals) takeAnswered(token uint64) (change *proposal, open bool) {
+	if change, open = p.open.Take(token); open {
+		change.attempt = nil
+	}
+	return change, open
+}
+
 // requeue queues a change again that did not enter the log.
-func (p *proposals) requeue(one *proposal) {
-	p.open.Add(one.token, one, one.deadline)
-	p.queued = append(p.queued, one)
+func (p *proposals) requeue(change *proposal) {
+	p.open.Add(change.token, change, change.deadline)
+	p.queued = append(p.queued, change)
 }
 
 // takeQueued removes and returns the queued changes, in order. Unless hasBrokers is set, the changes that
@@ -127,13 +135,13 @@ func (p *proposals) requeue(one *proposal) {
 func (p *proposals) takeQueued(hasBrokers bool) []*proposal {
 	var ready []*proposal
 	kept := p.queued[:0]
-	for _, one := range p.queued {
+	for _, change := range p.queued {
 		switch {
-		case one.gone:
-		case one.needsBroker() && !hasBrokers:
-			kept = append(kept, one)
+		case change.gone:
+		case change.needsBroker() && !hasBrokers:
+			kept = append(kept, change)
 		default:
-			ready = append(ready, one)
+			ready = append(ready, change)
 		}
 	}
 	clear(p.queued[len(kept):])
@@ -142,20 +150,20 @@ func (p *proposals) takeQueued(hasBrokers bool) []*proposal {
 }
 
 // wait keeps a change until the image has it.
-func (p *proposals) wait(one *proposal) {
-	p.open.Add(one.token, one, one.deadline)
-	p.behind = append(p.behind, one)
+func (p *proposals) wait(change *proposal) {
+	p.open.Add(change.token, change, change.deadline)
+	p.behind = append(p.behind, change)
 }
 
 // reached removes and returns the changes that an image of this version has.
 func (p *proposals) reached(version uint64) []*proposal {
 	var ready []*proposal
-	p.behind = slices.DeleteFunc(p.behind, func(one *proposal) bool {
-		if !one.gone && one.remoteResult.version <= version {
-			p.open.Take(one.token)
-			ready = append(ready, one)
+	p.behind = slices.DeleteFunc(p.behind, func(change *proposal) bool {
+		if !change.gone && change.remoteResult.version <= version {
+			p.open.Take(change.token)
+			ready = append(ready, change)
 		}
-		return one.gone || one.remoteResult.version <= version
+		return change.gone || change.remoteResult.version <= version
 	})
 	return ready
 }
@@ -163,8 +171,8 @@ func (p *proposals) reached(version uint64) []*proposal {
 // expire removes and returns the changes whose time is up.
 func (p *proposals) expire(now time.Time) []*proposal {
 	expired := p.open.Expire(now)
-	for _, one := range expired {
-		one.gone = true
+	for _, change := range expired {
+		change.gone = true
 	}
 	return expired
 }

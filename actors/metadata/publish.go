@@ -6,28 +6,47 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// onSubscribe sends the image that this actor has published last. It may be older than the one in
-// Current, whose change is still in the mailbox: the subscriber gets that change next, with its events.
-func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
-	if !slices.ContainsFunc(a.subscribers, m.Who.Equal) {
-		a.subscribers = append(a.subscribers, m.Who)
-		c.Watch(m.Who)
-	}
-	if m.Reconciler {
-		a.reconciler = m.Who
-	}
-	m.Who.Tell(ImageChanged{Image: a.image, First: true, CaughtUp: a.options.Current.CaughtUp()})
+// subscribers are the actors that get every ImageChanged.
+//
+// Invariant: each is listed once, and a reconciler that has terminated gets no message.
+type subscribers struct {
+	all        []kit.Address
+	reconciler kit.Address // the subscriber that has set Subscribe.Reconciler
 }
 
-func (a *Actor) onTerminated(m kit.Terminated) {
-	a.subscribers = slices.DeleteFunc(a.subscribers, m.Who.Equal)
+// add records a subscription, and reports whether the subscriber is new.
+func (s *subscribers) add(m Subscribe) (isNew bool) {
+	if isNew = !slices.ContainsFunc(s.all, m.Who.Equal); isNew {
+		s.all = append(s.all, m.Who)
+	}
+	if m.Reconciler {
+		s.reconciler = m.Who
+	}
+	return isNew
+}
+
+func (s *subscribers) remove(who kit.Address) { s.all = slices.DeleteFunc(s.all, who.Equal) }
+
+func (s *subscribers) tell(changed ImageChanged) {
+	for _, subscriber := range s.all {
+		subscriber.Tell(changed)
+	}
 }
 
 // tellReconciler sends a message to the reconciler, if it is subscribed.
-func (a *Actor) tellReconciler(message any) {
-	if !a.reconciler.IsZero() && slices.ContainsFunc(a.subscribers, a.reconciler.Equal) {
-		a.reconciler.Tell(message)
+func (s *subscribers) tellReconciler(message any) {
+	if !s.reconciler.IsZero() && slices.ContainsFunc(s.all, s.reconciler.Equal) {
+		s.reconciler.Tell(message)
 	}
+}
+
+// onSubscribe sends the image that this actor has published last. It may be older than the one in
+// Current, whose change is still in the mailbox: the subscriber gets that change next, with its events.
+func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
+	if a.subscribers.add(m) {
+		c.Watch(m.Who)
+	}
+	m.Who.Tell(ImageChanged{Image: a.image, First: true, CaughtUp: a.options.Current.CaughtUp()})
 }
 
 // onApplied publishes a change to the subscribers. A machine that was rebuilt from a checkpoint replays
@@ -45,19 +64,19 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	} else {
 		changed.First = true // opened at a snapshot: what led here is not known
 	}
-	for _, subscriber := range a.subscribers {
-		subscriber.Tell(changed)
+	a.subscribers.tell(changed)
+	for _, change := range a.proposals.reached(a.image.Version()) {
+		a.settle(c, change, change.remoteResult.event, nil)
 	}
-	a.settleApplied(c)
-	a.answerVersionCalls()
+	a.versionCalls.answer(a.image.Version())
 	a.flush(c) // changes that waited for the first broker
-	a.broadcastStatus(c)
-	a.syncPeers(c)
-	wanted := a.wanted.Voters
-	if a.syncMembers(); !slices.Equal(wanted, a.wanted.Voters) {
-		a.askVoters(c)
+	a.statuses.broadcast(c, a.image)
+	a.addresses.sync(c, a.logState)
+	wanted := a.members.wanted.Voters
+	if a.members.sync(a.logState); !slices.Equal(wanted, a.members.wanted.Voters) {
+		a.voterPoll.ask(c)
 	}
-	a.resetVoterPoll(c)
+	a.voterPoll.reset(c)
 	a.maybeRemoved(c)
 	a.watchTokens(c)
 	a.join(c)

@@ -10,19 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/raftactor"
-	"github.com/chronik-go/chronik/raftactor/applier"
-	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
-
-// groupName is the name of the metadata log's group.
-const groupName = "meta"
-
-// CoreName is the name of the metadata log's Raft core, which is a child of the Raft host.
-const CoreName = "group-" + groupName
 
 // rejoinBackoff paces the retries of a failed bootstrap or registration.
 var rejoinBackoff = backoff.Policy{Min: 50 * time.Millisecond, Max: time.Second}
@@ -44,203 +33,6 @@ type membership struct {
 	why       string // why the controller does not admit this broker yet, or ""
 }
 
-// onStarted starts the metadata log, or finds it running, unless the data directory is empty and there may
-// be other nodes.
-func (a *Actor) onStarted(c *kit.Context) {
-	a.timers.Start(c, resync.Period)
-	a.core = a.options.Raft.Child(CoreName)
-	alone := !a.clustered()
-	if alone {
-		if err := guarded(c, a.bootstrapAlone); err != nil {
-			c.Parent().Tell(Removed{Err: err})
-			return
-		}
-	}
-	if alone || a.bootstrapStatus().state != link.Fresh {
-		a.startLog(c)
-	} else if a.bootstrap.listening {
-		a.timers.After(c, peerWait, listenExpired{})
-	}
-	if a.clustered() {
-		a.broadcastStatus(c)
-		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
-		a.syncPeers(c)
-	}
-	if a.joins() {
-		a.discover(c)
-	}
-	a.publishWaitReason(c)
-}
-
-// bootstrapAlone records a node without peers as the only initial voter, before it bootstraps its cluster.
-// Otherwise a node that crashed now and was restarted with peers would consider itself new, and bootstrap a
-// second cluster with them.
-func (a *Actor) bootstrapAlone() error {
-	identity := a.options.Identity
-	if identity == nil || !identity.Fresh() {
-		return nil
-	}
-	return identity.SetInitialVoters([]datadir.InitialVoter{{Node: a.options.NodeID, Directory: identity.ID()}})
-}
-
-// startLog starts the replica of the metadata log, once this node has heard from its peers.
-func (a *Actor) startLog(c *kit.Context) {
-	a.started = true
-	a.syncPeers(c)
-	a.scheduleDiscovery(c)
-	if a.openLog(c); !a.opened && !a.requiresPeers() {
-		a.timers.After(c, a.peerTimeout(), peerWaitExpired{})
-	}
-}
-
-// onPeerWaitExpired starts the replica without the peers that have not responded.
-func (a *Actor) onPeerWaitExpired(c *kit.Context) {
-	a.peerWaitExpired = true
-	a.openLog(c)
-}
-
-// openLog starts the replica of the metadata log if it is due and not running yet.
-func (a *Actor) openLog(c *kit.Context) {
-	if !a.started || a.opened || !a.peerWaitExpired && !a.peersChecked() {
-		return
-	}
-	a.opened = true
-	a.adopt(c)
-	a.startGroup(c)
-	a.syncMembers()
-	a.startVoterPoll(c)
-}
-
-// startGroup asks the host to run the metadata log. The log and its machine outlive this actor, so they
-// address it by name, which also reaches its next incarnation.
-func (a *Actor) startGroup(c *kit.Context) {
-	self := c.Parent().Child(c.Self().Name())
-	machine := MachineConfig{
-		FS:      a.options.FS,
-		Dir:     a.options.Dir,
-		Planner: a.planner,
-		Current: a.options.Current,
-		Owner:   self,
-		Log:     a.options.Log,
-	}
-	voters, preferred := a.voters(), uint64(0)
-	if len(voters) > 1 {
-		preferred = slices.Min(voters)
-	}
-	a.options.Raft.Tell(raftactor.Start{
-		Spec: raftactor.Spec{
-			Group:     image.MetadataGroup,
-			Name:      groupName,
-			Replica:   a.replica(),
-			Voters:    voters,
-			Preferred: preferred,
-			Prompt:    true, // brokers serve the partitions that they know
-			Open: func(state []byte, _ bool) (applier.Machine, error) {
-				return OpenMachine(machine, state)
-			},
-			Events: self,
-		},
-		ReplyTo: c.Self(),
-	})
-}
-
-// replica returns the Raft id of this broker in the metadata log.
-func (a *Actor) replica() uint64 {
-	incarnation := uint32(1)
-	if a.options.Identity != nil {
-		incarnation = max(a.options.Identity.Incarnation(), 1)
-	}
-	return uint64(image.NewReplicaID(a.options.NodeID, incarnation))
-}
-
-// voters returns the Raft ids of the metadata log's initial voters, which is just this replica if it began
-// alone. It returns nil if this broker joined an existing log.
-func (a *Actor) voters() []uint64 {
-	identity := a.options.Identity
-	switch {
-	case identity != nil && len(identity.InitialVoters()) > 0:
-		var voters []uint64
-		for _, node := range nodesOf(identity.InitialVoters()) {
-			voters = append(voters, uint64(image.NewReplicaID(node, 1)))
-		}
-		return voters
-	case identity != nil && identity.Incarnation() > 0:
-		return nil
-	}
-	return []uint64{uint64(image.NewReplicaID(a.options.NodeID, 1))}
-}
-
-// onGroupStarted requests the status of a group that was running before this actor started. The group
-// reports its leader, having caught up, and going offline only once, and may have done so while there was
-// no actor.
-func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
-	a.observed.status, a.observed.started = m.Status, m.Err == nil || m.Status != nil
-	switch {
-	case m.Err == nil:
-	case errors.Is(m.Err, raftactor.ErrExists):
-		a.options.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
-	default:
-		c.Log().Error().Err(m.Err).Msg("cannot start the metadata log")
-	}
-}
-
-func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
-	for _, status := range m.Groups {
-		if status.Group == image.MetadataGroup {
-			a.onStatus(c, status)
-		}
-	}
-}
-
-func (a *Actor) onStatus(c *kit.Context, status raftactor.GroupStatus) {
-	if status.State == raftactor.GivenUp {
-		a.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
-	}
-	if status.CaughtUp {
-		a.catchUp(c)
-	}
-	if !a.informed {
-		a.lead(c, status.Leader, status.Term, status.Ready)
-	}
-}
-
-// onOffline tells the parent that the metadata log is offline, so no metadata can change here.
-func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
-	a.ready = false
-	a.publishOffline(c, &m)
-}
-
-func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
-	a.informed = true
-	a.lead(c, m.Leader, m.Term, m.Ready)
-}
-
-// lead records the leader of the metadata log; replica is 0 if there is no known one.
-func (a *Actor) lead(c *kit.Context, replica, term uint64, ready bool) {
-	a.ready = ready
-	a.observed.leader, a.observed.term = replica, term
-	leader := NoController
-	if replica != 0 {
-		leader = image.ReplicaID(replica).Broker()
-	}
-	c.Guard(func() { a.options.Current.controller.Store(leader) })
-	a.tellReconciler(ControllerChanged{})
-	if leader == NoController && a.clustered() {
-		a.timers.After(c, reregisterAfter, checkRegistration{})
-	}
-	if a.ready {
-		a.ledTerm = term
-		a.syncMembers()
-		a.catchUp(c)
-	}
-	a.scheduleDiscovery(c)
-	a.watchTokens(c)
-	a.resetVoterPoll(c)
-	a.flush(c)
-	a.join(c)
-	a.publishWaitReason(c)
-}
-
 // reregisterAfter is how long a broker that knows no leader waits before it checks whether it still belongs
 // to the cluster. It is longer than an election takes.
 const reregisterAfter = 3 * time.Second
@@ -255,28 +47,12 @@ func (a *Actor) onCheckRegistration(c *kit.Context) {
 	}
 }
 
-// catchUp tells the subscribers, once, that the image has caught up with the log.
-func (a *Actor) catchUp(c *kit.Context) {
-	if a.options.Current.CaughtUp() {
-		return
-	}
-	c.Guard(a.options.Current.noteCaughtUp) // The group does not tell a rebuilt actor.
-	if a.refuseOwnCluster(c) {
-		return // the broker must not begin to serve
-	}
-	for _, subscriber := range a.subscribers {
-		subscriber.Tell(ImageChanged{Image: a.image, CaughtUp: true})
-	}
-}
-
 // onAnnounce registers the broker again under other addresses. A repetition changes nothing.
 func (a *Actor) onAnnounce(c *kit.Context, m Announce) {
-	if slices.Equal(m.Endpoints, a.membership.endpoints) {
-		return
+	if !slices.Equal(m.Endpoints, a.membership.endpoints) {
+		a.membership.endpoints, a.membership.joined = m.Endpoints, false
+		a.onRejoin(c)
 	}
-	a.membership.endpoints, a.membership.joined = m.Endpoints, false
-	a.join(c)
-	a.advance(c)
 }
 
 func (a *Actor) onRejoin(c *kit.Context) {
@@ -289,9 +65,9 @@ func (a *Actor) join(c *kit.Context) {
 	s := &a.membership
 	switch {
 	case s.underWay || a.timers.IsPending(rejoin{}):
-	case a.started && a.image.ClusterID() == "": // brokers register only with a cluster
-		s.underWay = a.ready && a.form(c)
-	case !a.started && !a.bootstrap.decide(a.reached()).join: // it may yet bootstrap a cluster
+	case a.started() && a.image.ClusterID() == "": // brokers register only with a cluster
+		s.underWay = a.leader.Ready && a.form(c)
+	case !a.started() && !a.statuses.decide(a.links.reached()).join: // it may yet bootstrap a cluster
 	case !s.joined && len(s.endpoints) > 0:
 		s.proposed, s.underWay = s.endpoints, true
 		s.underWay = a.proposeOwn(c, forRegistering, controller.RegisterBroker{
@@ -300,7 +76,7 @@ func (a *Actor) join(c *kit.Context) {
 			Endpoints: s.endpoints,
 			Rack:      a.options.Rack,
 			Raft:      a.options.RaftAddress,
-			Empty:     !a.started,
+			Empty:     !a.started(),
 			Features:  a.options.Supported,
 		})
 	}
@@ -318,8 +94,8 @@ func (a *Actor) form(c *kit.Context) bool {
 		id = drawn.String()
 	}
 	request := controller.FormCluster{ClusterID: id, Features: a.options.Features, First: a.options.First}
-	if a.options.Identity != nil && len(a.options.Identity.InitialVoters()) > 1 {
-		request.Founders = nodesOf(a.options.Identity.InitialVoters())
+	if voters := a.data.InitialVoters(); len(voters) > 1 {
+		request.Founders = nodesOf(voters)
 	}
 	return a.proposeOwn(c, forBootstrap, request)
 }
@@ -368,16 +144,13 @@ func (a *Actor) maybeRemoved(c *kit.Context) {
 // whose directory was empty then starts its replica of the metadata log. A directory that already has
 // another incarnation belongs to a broker that was unregistered while it was down.
 func (a *Actor) recordIncarnation(c *kit.Context, broker *image.Broker) error {
-	if !a.clustered() || a.options.Identity == nil {
+	if !a.links.clustered() {
 		return nil
 	}
-	err := guarded(c, func() error { return a.options.Identity.SetIncarnation(broker.Incarnation) })
-	if err != nil {
-		return err
-	}
-	if !a.started {
+	err := guarded(c, func() error { return a.data.SetIncarnation(broker.Incarnation) })
+	if err == nil && !a.started() {
 		a.startLog(c)
-		a.broadcastStatus(c)
+		a.statuses.broadcast(c, a.image)
 	}
-	return nil
+	return err
 }

@@ -1,8 +1,6 @@
 package metadata
 
 import (
-	"slices"
-
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor"
@@ -13,16 +11,24 @@ import (
 
 // observed is what the actor knows of its Raft group, for finding lost messages.
 type observed struct {
-	status       *group.Status
-	started      bool // The host has confirmed that it runs the group.
-	unstarted    int  // ticks without that
-	leader, term uint64
-	caughtUp     bool
-	repeats      int // how often the parent is yet to be told whether the replica is offline
+	status    *group.Status // nil until the host has sent it
+	unstarted int           // ticks in the phase opening
+	informed  bool          // A LeaderChanged has been handled, so a described status may be stale.
+	caughtUp  bool          // A CaughtUp has been handled.
+	repeats   int           // how often the parent is yet to be told that the replica is online
 
 	// The group had published these at the last tick, so their messages have arrived or are lost.
 	events group.Events
 	image  *image.Image
+}
+
+// isIdle reports whether the local replica has applied all its entries.
+func (o *observed) isIdle() bool {
+	if o.status == nil {
+		return false
+	}
+	view := o.status.View()
+	return view.Applied == view.Last
 }
 
 // offlineRepeats is how often the parent is told again that the replica is online.
@@ -32,17 +38,19 @@ const offlineRepeats = 3
 func (a *Actor) onResync(c *kit.Context) {
 	if o := &a.observed; o.status != nil {
 		a.resyncGroup(c)
-	} else if a.opened && !o.started {
+	} else if a.phase == opening {
 		if o.unstarted++; resync.IsDue(o.unstarted) {
 			a.startGroup(c)
 		}
 	}
-	if a.clustered() {
+	if a.links.clustered() {
 		a.resyncPeers(c)
 	}
 	a.answers.Drain(c, a.onForwardReturned)
-	a.reviewAttempts(c)
-	a.expireVersionCalls()
+	for _, change := range a.attempts.review(&a.proposals, a.leader.Term, a.observed.isIdle) {
+		a.abandon(c, change)
+	}
+	a.versionCalls.expire()
 	if a.timers.IsPending(tick{}) && c.Now().After(a.timerAt) || a.quorums.Len() > 0 {
 		a.timers.Cancel(tick{})
 		a.onTick(c)
@@ -59,13 +67,13 @@ func (a *Actor) resyncGroup(c *kit.Context) {
 		return
 	}
 	a.onApplied(c, applied{image: published})
-	if len(a.wanted.Voters) > 0 && o.status.Lacks(a.wanted) {
-		a.core.Tell(a.wanted)
+	if len(a.members.wanted.Voters) > 0 && o.status.Lacks(a.members.wanted) {
+		a.core.Tell(a.members.wanted)
 	}
 	if events != o.events {
 		return
 	}
-	if l := events.Leader; l.Leader != o.leader || l.Term != o.term || l.Ready != a.ready {
+	if l := events.Leader; l.Leader != a.leader.Leader || l.Term != a.leader.Term || l.Ready != a.leader.Ready {
 		a.onLeaderChanged(c, l)
 	}
 	if events.CaughtUp && !o.caughtUp {
@@ -90,15 +98,11 @@ func (a *Actor) publishOffline(c *kit.Context, offline *raftactor.Offline) {
 }
 
 func (a *Actor) resyncPeers(c *kit.Context) {
-	a.links.Repeat(c, a.options.Peers, a.onUp, a.onDown)
-	for _, node := range a.reached() {
-		if a.bootstrap.peers[node].state != link.Member { // Any other state is about to change.
-			a.sendStatus(node, true)
+	a.linkEvents.Repeat(c, a.options.Peers, a.onUp, a.onDown)
+	for _, node := range a.links.reached() {
+		if a.statuses.peers[node].state != link.Member { // Any other state is about to change.
+			a.statuses.send(a.image, node, true)
 		}
 	}
-	nodes := a.options.Peers.Nodes()
-	lacksLink := func(p raftactor.Peer) bool { return p.Address != "" && !slices.Contains(nodes, p.Node) }
-	if slices.ContainsFunc(a.linked.Peers, lacksLink) {
-		a.options.Raft.Tell(a.linked)
-	}
+	a.addresses.repeat()
 }

@@ -2,7 +2,6 @@ package metadata
 
 import (
 	"fmt"
-	"hash/crc32"
 	"io"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -63,13 +62,12 @@ type incoming struct {
 // Restore implements applier.Snapshotter.
 func (m *Machine) Restore(chunk []byte, first bool) error {
 	if first {
+		m.incoming = nil
 		if len(chunk) < checkpointSize {
-			m.incoming = nil
 			return fmt.Errorf("restore metadata: %w: chunk of %d bytes", errCheckpoint, len(chunk))
 		}
 		c, err := decodeCheckpoint(chunk[:checkpointSize])
 		if err != nil {
-			m.incoming = nil
 			return fmt.Errorf("restore metadata: %w", err)
 		}
 		m.incoming, chunk = &incoming{checkpoint: c}, chunk[checkpointSize:]
@@ -95,7 +93,7 @@ func (m *Machine) Restored() ([]byte, error) {
 		return nil, fmt.Errorf("restore metadata: %w: nothing has arrived", metadatapb.ErrCorrupt)
 	}
 	c := arrived.checkpoint
-	if uint64(len(arrived.data)) != c.size || crc32.Checksum(arrived.data, castagnoli) != c.crc {
+	if checkpointOf(c.index, arrived.data) != c {
 		return nil, fmt.Errorf("restore metadata: %w: wrong checksum", metadatapb.ErrCorrupt)
 	}
 	next, err := decodeImage(arrived.data)

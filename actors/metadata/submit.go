@@ -18,18 +18,18 @@ func (a *Actor) onSubmit(c *kit.Context, m Submit) {
 	if timeout <= 0 {
 		timeout = defaultTimeout
 	}
-	one := &proposal{
+	change := &proposal{
 		request: m.Request, deadline: c.Now().Add(timeout), replyTo: m.ReplyTo, callerToken: m.Token,
 	}
-	if !a.propose(c, one) {
+	if !a.propose(c, change) {
 		m.ReplyTo.Tell(Submitted{Token: m.Token, Err: errBusy})
 	}
 }
 
 // propose begins a change: at once if the leader is known, else when it is. It declines when there are too
 // many open changes.
-func (a *Actor) propose(c *kit.Context, one *proposal) bool {
-	if !a.proposals.add(one) {
+func (a *Actor) propose(c *kit.Context, change *proposal) bool {
+	if !a.proposals.add(change) {
 		return false
 	}
 	a.arm(c)
@@ -45,110 +45,109 @@ func (a *Actor) proposeOwn(c *kit.Context, why purpose, request any) bool {
 // flush sends the queued changes to the leader. On the leader, callers' changes wait until a broker is
 // registered.
 func (a *Actor) flush(c *kit.Context) {
-	if a.ready {
-		for _, one := range a.proposals.takeQueued(a.image.HasBrokers()) {
-			a.send(c, one)
+	if a.leader.Ready {
+		for _, change := range a.proposals.takeQueued(a.image.HasBrokers()) {
+			a.send(c, change)
 		}
 		return
 	}
 	if node, found := a.forwardTarget(); found {
-		for _, one := range a.proposals.takeQueued(true) {
-			a.forward(c, one, node)
+		for _, change := range a.proposals.takeQueued(true) {
+			a.forward(c, change, node)
 		}
 	}
 }
 
 // send proposes a change to the local Raft group, which this replica leads. A plan is computed from the
 // image, so for a plan the group only confirms its leadership, which proves that the image is current.
-func (a *Actor) send(c *kit.Context, one *proposal) {
-	if a.demoteFirst(c, one) {
+func (a *Actor) send(c *kit.Context, change *proposal) {
+	if a.demoteFirst(c, change) || a.maybeCheckDisk(c, change) {
 		return
 	}
-	if a.maybeCheckDisk(c, one) {
-		return
-	}
-	request := one.request
-	one.confirming = replaces(request)
-	if one.expands = controller.IsPlan(a.image, request); one.expands || one.confirming {
+	request := change.request
+	change.confirming = replaces(request)
+	if change.expands = controller.IsPlan(a.image, request); change.expands || change.confirming {
 		request = group.Confirm{}
 	}
-	a.noteSent(one, false)
-	a.core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: one.token})
+	a.tellGroup(c, change, request)
+}
+
+// tellGroup makes one attempt at the local Raft group.
+func (a *Actor) tellGroup(c *kit.Context, change *proposal, request any) {
+	a.attempts.add(change, a.image, a.leader.Term, false)
+	a.core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: change.token})
 }
 
 // onProposed completes a change, or queues it again if it did not enter the log.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
-	one, open := a.proposals.open.Take(m.Token)
-	if !open {
-		return // its deadline came first
-	}
-	one.attempt = nil
-	if m.Err != nil && notBegun(m.Err) {
-		a.retry(c, one)
-		return
-	}
-	if m.Err == nil && one.confirming {
-		a.proposeConfirmed(c, one)
-		return
-	}
-	if m.Err == nil && one.expands {
-		a.executePlan(c, one)
-		return
-	}
+	change, open := a.proposals.takeAnswered(m.Token)
 	event, _ := m.Result.(image.Event)
-	err := callerError(m.Err)
-	if rejected, is := event.(image.Rejected); is && err == nil {
+	switch rejected, isRejected := event.(image.Rejected); {
+	case !open: // its deadline came first
+	case notBegun(m.Err):
+		a.retry(c, change)
+	case m.Err != nil:
+		a.settle(c, change, event, callerError(m.Err))
+	case change.confirming: // A quorum has confirmed that this node leads.
+		change.confirming = false
+		a.proposals.open.Add(change.token, change, change.deadline)
+		a.tellGroup(c, change, change.request)
+	case change.expands:
+		a.executePlan(c, change)
+	case isRejected:
 		c.Log().Error().Err(rejected.Err).Msg("metadata change was rejected after it had passed the checks")
-		event, err = nil, rejected.Err
+		a.settle(c, change, nil, rejected.Err)
+	default:
+		a.settle(c, change, event, nil)
 	}
-	a.settle(c, one, event, err)
 }
 
 // retry queues a change again that did not enter the log. A forwarded change fails instead, since its
 // sender may know the leader better by then. So does FormCluster, which only the leader proposes.
-func (a *Actor) retry(c *kit.Context, one *proposal) {
-	a.endRemoval(c, one.token)
-	if one.purpose == forPeer || one.purpose == forBootstrap {
-		a.settle(c, one, nil, errNotController)
+func (a *Actor) retry(c *kit.Context, change *proposal) {
+	a.members.endRemoval(c, a.logState, change.token)
+	if change.purpose == forPeer || change.purpose == forBootstrap {
+		a.settle(c, change, nil, errNotController)
 		return
 	}
-	a.proposals.requeue(one)
+	a.proposals.requeue(change)
 	if !a.timers.IsPending(flush{}) {
 		a.timers.After(c, retryAfter, flush{})
 	}
 }
 
 // settle passes the outcome of a change to its caller.
-func (a *Actor) settle(c *kit.Context, one *proposal, event image.Event, err error) {
-	a.endRemoval(c, one.token)
-	if one.doubtful && err != nil {
+func (a *Actor) settle(c *kit.Context, change *proposal, event image.Event, err error) {
+	a.members.endRemoval(c, a.logState, change.token)
+	if change.doubtful && err != nil {
 		err = errLostLeadership // The topic that exists already may be that of this request.
 	}
-	if drain, is := one.request.(controller.Drain); is && err == nil && !a.image.Reads(image.PlacementFormat) {
-		a.tellReconciler(DrainRequested(drain))
+	drain, isDrain := change.request.(controller.Drain)
+	if isDrain && err == nil && !a.image.Reads(image.PlacementFormat) {
+		a.subscribers.tellReconciler(DrainRequested(drain))
 	}
-	switch one.purpose {
+	switch version := a.image.Version(); change.purpose {
 	case forCaller:
-		one.replyTo.Tell(Submitted{Token: one.callerToken, Event: event, Err: err, Version: a.image.Version()})
+		change.replyTo.Tell(Submitted{Token: change.callerToken, Event: event, Err: err, Version: version})
 	case forPeer:
-		a.answer(c, one, event, err)
+		change.answerPeer(c, version, event, err)
 	case forPlan:
-		a.onMoved(c, one, event, err)
+		a.onMoved(c, change, event, err)
 	case forProducerIDs:
 		a.onBlock(c, event, err)
 	case forBootstrap, forRegistering:
-		a.onJoined(c, one.purpose, event, err)
+		a.onJoined(c, change.purpose, event, err)
 	}
 }
 
 // onTick fails the requests that have timed out. Changes that were sent may still commit.
 func (a *Actor) onTick(c *kit.Context) {
-	for _, one := range a.proposals.expire(c.Now()) {
+	for _, change := range a.proposals.expire(c.Now()) {
 		err := errTimedOut
-		if _, waits := a.removals[one.token]; waits {
+		if a.members.removals.waits(change.token) {
 			err = errNeeded
 		}
-		a.settle(c, one, nil, err)
+		a.settle(c, change, nil, err)
 	}
 	for _, q := range a.quorums.Expire(c.Now()) {
 		q.answer(nil, a.image, errTimedOut)

@@ -13,13 +13,13 @@ const sweepEvery = time.Minute
 
 // watchTokens starts the sweep timer if there are tokens and this broker is the controller.
 func (a *Actor) watchTokens(c *kit.Context) {
-	if a.ready && a.image.Tokens().Len() > 0 && !a.timers.IsPending(sweep{}) {
+	if a.leader.Ready && a.image.Tokens().Len() > 0 && !a.timers.IsPending(sweep{}) {
 		a.timers.After(c, sweepEvery, sweep{})
 	}
 }
 
 func (a *Actor) onSweep(c *kit.Context) {
-	if a.ready {
+	if a.leader.Ready {
 		// Retried by the next sweep.
 		a.proposeOwn(c, forSweeping, controller.SweepTokens{Now: c.Now().UnixMilli()})
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
 // A change gets no answer if the controller stalls while its link stays up, if an actor on the way is
@@ -27,24 +28,26 @@ type attempt struct {
 }
 
 // attempts has the unanswered attempts, oldest first.
+//
+// Invariant: an attempt counts only while its change is open and points to it.
 type attempts struct {
 	list   []*attempt
 	oldest *attempt // of those that are not lengthy
 	silent int      // ticks for which it has been the oldest
 }
 
-func (a *Actor) noteSent(change *proposal, forwarded bool) {
+// add records that a change is sent in a term.
+func (s *attempts) add(change *proposal, i *image.Image, term uint64, forwarded bool) {
 	_, unregisters := change.request.(controller.UnregisterBroker)
-	lengthy := unregisters || replaces(change.request) || controller.IsPlan(a.image, change.request)
-	change.attempt = &attempt{change: change, term: a.observed.term, lengthy: forwarded && lengthy}
-	a.attempts.list = append(a.attempts.list, change.attempt)
+	lengthy := unregisters || replaces(change.request) || controller.IsPlan(i, change.request)
+	change.attempt = &attempt{change: change, term: term, lengthy: forwarded && lengthy}
+	s.list = append(s.list, change.attempt)
 }
 
-// reviewAttempts gives up the attempts for which no answer will come. It is called at each tick.
-func (a *Actor) reviewAttempts(c *kit.Context) {
-	s := &a.attempts
+// review returns the changes for which no answer will come. It is called at each tick.
+func (s *attempts) review(changes *proposals, term uint64, logIsIdle func() bool) (unanswered []*proposal) {
 	s.list = slices.DeleteFunc(s.list, func(sent *attempt) bool {
-		_, open := a.proposals.open.Get(sent.change.token)
+		_, open := changes.open.Get(sent.change.token)
 		return !open || sent.change.attempt != sent
 	})
 	var oldest *attempt
@@ -54,23 +57,16 @@ func (a *Actor) reviewAttempts(c *kit.Context) {
 	if s.silent++; oldest != s.oldest {
 		s.oldest, s.silent = oldest, 1
 	}
-	lost := oldest != nil && s.silent >= silentTicks && a.logIsIdle()
+	lost := oldest != nil && s.silent >= silentTicks && logIsIdle()
 	for _, sent := range s.list {
-		if sent.ticks++; sent.term != 0 && sent.term < a.observed.term {
+		if sent.ticks++; sent.term != 0 && sent.term < term {
 			sent.deposed++
 		}
 		if sent.deposed >= deposedTicks || lost && !sent.lengthy && sent.ticks >= silentTicks {
-			a.abandon(c, sent.change)
+			unanswered = append(unanswered, sent.change)
 		}
 	}
-}
-
-func (a *Actor) logIsIdle() bool {
-	if a.observed.status == nil {
-		return false
-	}
-	view := a.observed.status.View()
-	return view.Applied == view.Last
+	return unanswered
 }
 
 // abandon repeats a change whose outcome is unknown, if it cannot be made twice, and fails it otherwise.
@@ -78,7 +74,7 @@ func (a *Actor) abandon(c *kit.Context, change *proposal) {
 	if _, open := a.proposals.open.Take(change.token); !open {
 		return
 	}
-	a.endRemoval(c, change.token)
+	a.members.endRemoval(c, a.logState, change.token)
 	change.token, change.attempt = a.proposals.take(), nil // A late answer does not count for the next attempt.
 	if _, creates := change.request.(controller.CreateTopic); creates && change.purpose == forCaller {
 		change.doubtful = true

@@ -1,0 +1,218 @@
+package metadata
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
+)
+
+// groupName is the name of the metadata log's group.
+const groupName = "meta"
+
+// CoreName is the name of the metadata log's Raft core, which is a child of the Raft host.
+const CoreName = "group-" + groupName
+
+// logPhase is how far this actor has got with starting the local replica of the metadata log.
+//
+//	phase          event                                               next
+//	undecided      the node has data, bootstraps, or has joined        awaitingPeers
+//	awaitingPeers  enough peers have responded, or the wait is over    opening: raftactor.Start is sent
+//	opening        the host says that it runs the group                running
+//	running        the host fails a repeated raftactor.Start           opening
+type logPhase uint8
+
+const (
+	undecided logPhase = iota
+	awaitingPeers
+	opening
+	running
+)
+
+// logState is what the parts of the actor get to know of the metadata log. They get a copy with each call.
+type logState struct {
+	phase logPhase
+	image *image.Image // the one that the subscribers were last told of
+}
+
+// started reports whether the node has a replica of the metadata log, which may still wait for the peers.
+func (l logState) started() bool { return l.phase != undecided }
+
+// onStarted starts the metadata log, or finds it running, unless the data directory is empty and there may
+// be other nodes.
+func (a *Actor) onStarted(c *kit.Context) {
+	a.timers.Start(c, resync.Period)
+	if !a.links.clustered() {
+		if err := guarded(c, a.data.bootstrapAlone); err != nil {
+			c.Parent().Tell(Removed{Err: err})
+			return
+		}
+	}
+	if !a.links.clustered() || a.statuses.own(a.image).state != link.Fresh {
+		a.startLog(c)
+	} else if a.statuses.listening {
+		a.timers.After(c, peerWait, listenExpired{})
+	}
+	if a.links.clustered() {
+		a.statuses.broadcast(c, a.image)
+		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
+		a.addresses.sync(c, a.logState)
+	}
+	if a.search.joins() {
+		a.search.discover(c, a.logState)
+	}
+	a.publishWaitReason(c)
+}
+
+// startLog starts the replica of the metadata log, once this node has heard from its peers.
+func (a *Actor) startLog(c *kit.Context) {
+	a.phase = awaitingPeers
+	a.addresses.sync(c, a.logState)
+	a.search.schedule(c, a.logState)
+	if a.maybeOpenLog(c, false); a.phase == awaitingPeers && !a.data.requiresPeers() {
+		a.timers.After(c, a.data.peerTimeout(), peerWaitExpired{})
+	}
+}
+
+// maybeOpenLog starts the replica of the metadata log if enough peers have responded, or the wait is over.
+func (a *Actor) maybeOpenLog(c *kit.Context, waitIsOver bool) {
+	if a.phase != awaitingPeers || !waitIsOver && !a.statuses.peersChecked(a.image) {
+		return
+	}
+	a.phase = opening
+	a.data.adopt(c)
+	a.startGroup(c)
+	a.members.sync(a.logState)
+	a.voterPoll.start(c)
+}
+
+// startGroup asks the host to run the metadata log. The log and its machine outlive this actor, so they
+// address it by name, which also reaches its next incarnation.
+func (a *Actor) startGroup(c *kit.Context) {
+	self := c.Parent().Child(c.Self().Name())
+	machine := MachineConfig{
+		FS:      a.options.FS,
+		Dir:     a.options.Dir,
+		Planner: a.planner,
+		Current: a.options.Current,
+		Owner:   self,
+		Log:     a.options.Log,
+	}
+	voters, preferred := a.data.voters(), uint64(0)
+	if len(voters) > 1 {
+		preferred = slices.Min(voters)
+	}
+	a.options.Raft.Tell(raftactor.Start{
+		Spec: raftactor.Spec{
+			Group:     image.MetadataGroup,
+			Name:      groupName,
+			Replica:   a.data.replica(),
+			Voters:    voters,
+			Preferred: preferred,
+			Prompt:    true, // brokers serve the partitions that they know
+			Open: func(state []byte, _ bool) (applier.Machine, error) {
+				return OpenMachine(machine, state)
+			},
+			Events: self,
+		},
+		ReplyTo: c.Self(),
+	})
+}
+
+// onGroupStarted requests the status of a group that was running before this actor started. The group
+// reports its leader, having caught up, and going offline only once, and may have done so while there was
+// no actor.
+func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
+	a.observed.status, a.phase = m.Status, opening
+	if m.Err == nil || m.Status != nil {
+		a.phase = running
+	}
+	switch {
+	case m.Err == nil:
+	case errors.Is(m.Err, raftactor.ErrExists):
+		a.options.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
+	default:
+		c.Log().Error().Err(m.Err).Msg("cannot start the metadata log")
+	}
+}
+
+func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
+	for _, status := range m.Groups {
+		if status.Group != image.MetadataGroup {
+			continue
+		}
+		if status.State == raftactor.GivenUp {
+			a.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
+		}
+		if status.CaughtUp {
+			a.catchUp(c)
+		}
+		if !a.observed.informed {
+			a.lead(c, group.LeaderChanged{Leader: status.Leader, Term: status.Term, Ready: status.Ready})
+		}
+	}
+}
+
+// onOffline tells the parent that the metadata log is offline, so no metadata can change here.
+func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
+	a.leader.Ready = false
+	a.publishOffline(c, &m)
+}
+
+func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
+	a.observed.informed = true
+	a.lead(c, m)
+}
+
+// lead records the leader of the metadata log.
+func (a *Actor) lead(c *kit.Context, m group.LeaderChanged) {
+	a.leader = m
+	leader := NoController
+	if m.Leader != 0 {
+		leader = image.ReplicaID(m.Leader).Broker()
+	}
+	c.Guard(func() { a.options.Current.controller.Store(leader) })
+	a.subscribers.tellReconciler(ControllerChanged{})
+	if leader == NoController && a.links.clustered() {
+		a.timers.After(c, reregisterAfter, checkRegistration{})
+	}
+	if a.leader.Ready {
+		a.members.ledTerm = m.Term
+		a.members.sync(a.logState)
+		a.catchUp(c)
+	}
+	a.search.schedule(c, a.logState)
+	a.watchTokens(c)
+	a.voterPoll.reset(c)
+	a.flush(c)
+	a.join(c)
+	a.publishWaitReason(c)
+}
+
+// catchUp tells the subscribers, once, that the image has caught up with the log.
+func (a *Actor) catchUp(c *kit.Context) {
+	if a.options.Current.CaughtUp() {
+		return
+	}
+	c.Guard(a.options.Current.noteCaughtUp) // The group does not tell a rebuilt actor.
+	if a.search.refuseOwnCluster(c, a.logState) {
+		return // the broker must not begin to serve
+	}
+	a.subscribers.tell(ImageChanged{Image: a.image, CaughtUp: true})
+}
+
+// onCaughtUp is called once this replica has applied everything that was committed when it started.
+func (a *Actor) onCaughtUp(c *kit.Context) {
+	a.observed.caughtUp = true
+	a.voterPoll.ask(c)
+	a.catchUp(c)
+	c.Guard(a.options.Current.Addresses.Forget)
+	a.addresses.sync(c, a.logState)
+	a.join(c)
+}
