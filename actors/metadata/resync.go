@@ -9,7 +9,14 @@ import (
 	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
-// observed is what the actor knows of its Raft group, for finding lost messages.
+// Messages between the actors of a node are lost when an actor is replaced. Their senders also publish their
+// state, so at each resync.Tick the actor compares that state with what it has been told.
+//
+// The messages cannot merely wake the actor to read that state. Only applied has the events between two
+// images, which subscribers need. A published leader may be ahead of the images in the mailbox, and would be
+// given an outdated membership (see logMembers.sync). A link that went down and up again looks unchanged.
+
+// observed is what the actor has seen of its Raft group.
 type observed struct {
 	status    *group.Status // nil until the host has sent it
 	unstarted int           // ticks in the phase opening
@@ -31,10 +38,10 @@ func (o *observed) isIdle() bool {
 	return view.Applied == view.Last
 }
 
-// offlineRepeats is how often the parent is told again that the replica is online.
+// offlineRepeats is how often the parent is told that the replica is back online. It does not confirm that.
 const offlineRepeats = 3
 
-// onResync makes up for lost messages.
+// onResync does what lost messages would have caused, and repeats the requests that may have been lost.
 func (a *Actor) onResync(c *kit.Context) {
 	if o := &a.observed; o.status != nil {
 		a.resyncGroup(c)
@@ -52,21 +59,22 @@ func (a *Actor) onResync(c *kit.Context) {
 	}
 	a.versionCalls.expire()
 	if a.timers.IsPending(tick{}) && c.Now().After(a.timerAt) || a.quorums.Len() > 0 {
-		a.timers.Cancel(tick{})
+		a.timers.Cancel(tick{}) // Its message may be lost, and no deadline should wait for the repetition.
 		a.onTick(c)
 	}
 }
 
-// resyncGroup handles the image before the events, in which order the group publishes them.
+// resyncGroup handles the image and then the events that the group had published one tick ago. Newer ones may
+// still be in the mailbox. If the events have changed since, the old ones are outdated and are skipped.
 func (a *Actor) resyncGroup(c *kit.Context) {
 	o := &a.observed
 	events, published := o.events, o.image
 	o.events = o.status.Events()
 	o.image = a.options.Current.Image()
 	if published == nil {
-		return
+		return // This is the first tick.
 	}
-	a.onApplied(c, applied{image: published})
+	a.onApplied(c, applied{image: published}) // It ignores an image that the actor has already.
 	if len(a.members.wanted.Voters) > 0 && o.status.Lacks(a.members.wanted) {
 		a.core.Tell(a.members.wanted)
 	}
@@ -97,6 +105,7 @@ func (a *Actor) publishOffline(c *kit.Context, offline *raftactor.Offline) {
 	c.Guard(func() { a.options.Current.offline.Store(false) })
 }
 
+// resyncPeers makes up for lost events of links, lost bootstrap statuses and a lost raftactor.SetPeers.
 func (a *Actor) resyncPeers(c *kit.Context) {
 	a.linkEvents.Repeat(c, a.options.Peers, a.onUp, a.onDown)
 	for _, node := range a.links.reached() {
