@@ -8,14 +8,11 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/rs/zerolog"
 
-	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
@@ -75,7 +72,6 @@ type Actor struct {
 	socket   net.Conn // the same, or the TLS connection over it
 	writer   *writer
 	client   request.Client
-	validity login.Validity // of the SASL credential; nil without one
 	stats    *stats
 	throttle *throttle
 
@@ -84,41 +80,23 @@ type Actor struct {
 	credits chan struct{} // one for each request in flight
 	share   *kit.Budget   // this connection's limit within the broker's budget
 
-	phase         phase
-	slots         slots
-	produces      []queuedProduce // produce requests whose appends are not proposed yet, see produce.go
-	parked        []received      // requests that were read but may not begin yet, oldest first
-	ready         []reply         // replies in request order that the writer does not have yet
-	queued        int64           // memory of all replies that have not been sent
-	writing       bool            // a flush is under way
-	reading       bool            // the reader goroutine is running
-	replied       bool            // at least one reply was written
-	fetching      int             // fetches whose replies have not been sent
-	begun         [kinds]int      // requests in progress, by kind; see pipelining.go
-	fetcher       kit.Address     // child that answers fetches, zero until the first
-	shareFetcher  kit.Address     // child that answers share requests, zero until the first
-	spawned       uint64          // children so far, for their names
-	timer         kit.Timer       // deadline of draining and lingering
-	refusal       kit.Timer       // delays a failed authentication; see respondSASL
-	expiry        kit.Timer       // of the client's token
-	closeReason   string          // the reason to count after a graceful close
-	askingSince   time.Time       // see redirects
-	wasServedOnce bool            // see sendAway
-	injection     injection
-	awaited       awaitedOffsets
-
-	// The following fields serve connection_order.go.
-	order        coordinatorkit.Connection
-	oldHandshake bool // The client has sent version 0 of ApiVersions.
+	phase      phase
+	reading    bool // the reader goroutine is running
+	pipeline   pipeline
+	produces   produceQueue
+	children   children
+	closing    gracefulClose
+	credential credential
+	redirect   redirect
+	order      connectionOrder
+	injection  injection
+	awaited    awaitedOffsets
 
 	// The following fields serve recovery.go.
-	holdings        holdings.Set
-	listed          *holdings.Holding // the entry among the open connections
-	checks          kit.Timer         // nil while the connection is idle
-	checked         uint64            // The slots below it were opened before the last check.
-	closeWithin     time.Duration     // the delay of timer
-	closeChecks     request.Checks
-	reauthenticated bool // A child was spawned before the latest authentication.
+	holdings holdings.Set
+	listed   *holdings.Holding // the entry among the open connections
+	checks   kit.Timer         // nil while the connection is idle
+	checked  uint64            // The slots below it were opened before the last check.
 }
 
 // phase is the lifecycle state of a connection.
@@ -167,8 +145,8 @@ func newActor(shared *Shared, socket net.Conn, config *ListenerConfig) *Actor {
 	}
 	a := &Actor{
 		shared: shared, settings: settings, config: config, accepted: accepted, socket: socket,
-		closeReason: endedDrained,
-		writer:      newWriter(socket, settings.MaxWriteStall, shared),
+		closing: gracefulClose{reason: endedDrained},
+		writer:  newWriter(socket, settings.MaxWriteStall, shared),
 		client: request.Client{
 			Host: HostOf(socket.RemoteAddr()), Listener: config.Name,
 			Principal: cmp.Or(config.Principal, request.Anonymous), Groups: config.Groups,
@@ -178,6 +156,7 @@ func newActor(shared *Shared, socket net.Conn, config *ListenerConfig) *Actor {
 	}
 	a.stop, a.end = context.WithCancel(context.Background())
 	a.throttle = newThrottle(a)
+	a.children.throttle = a.throttle
 	return a
 }
 
@@ -232,7 +211,7 @@ func (a *Actor) onBatch(c *kit.Context, messages []any) {
 			}
 		}
 	}()
-	if len(messages) == 1 && len(a.parked) == 0 && len(a.produces) == 0 {
+	if len(messages) == 1 && len(a.pipeline.parked) == 0 && len(a.produces) == 0 {
 		c.HandOff() // No validation of another request follows the messages that this one causes.
 	}
 	for handled = range messages {
@@ -279,15 +258,17 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case messageLost:
 		a.onMessageLost(c)
 	case delayOver:
-		a.onDelayOver(m)
+		a.injection.onDelayOver(m)
 	case share.SessionChanged:
-		a.onSessionChanged(m)
+		a.injection.onSessionChanged(m)
 	case checkOffsets:
-		a.onCheckOffsets(c)
+		a.awaited.check(c, a.shared.Env)
 	case interbroker.Answered:
-		a.onProducersDescribed(c, m)
+		if a.awaited.areOverdue(m) {
+			a.drain(c, lingerTime)
+		}
 	case Drain:
-		a.stopInjecting()
+		a.injection.stop()
 		a.drain(c, m.Within)
 	case closeDeadline:
 		a.close(c, endedDrained, nil)
@@ -330,12 +311,33 @@ func (a *Actor) memoryOf(broker, spare *kit.Budget) memory {
 	}
 }
 
+// children are the actors that answer the requests of a connection.
+//
+// Invariant: there is at most one fetch actor and one share actor, and no name is used twice.
+type children struct {
+	throttle     *throttle   // is charged with their handling time
+	fetcher      kit.Address // answers fetches; zero until the first
+	shareFetcher kit.Address // answers share requests; zero until the first
+	spawned      uint64
+}
+
 // spawn starts a child for a request. Its name includes a counter, since clients may reuse correlation ids.
-func (a *Actor) spawn(c *kit.Context, kind string, correlation int32, spec kit.Spec) kit.Address {
-	a.spawned++
+func (s *children) spawn(c *kit.Context, kind string, correlation int32, spec kit.Spec) kit.Address {
+	s.spawned++
 	name := make([]byte, 0, 32)
 	name = append(append(name, kind...), '-')
 	name = strconv.AppendUint(name, uint64(uint32(correlation)), 10)
-	name = strconv.AppendUint(append(name, '.'), a.spawned, 10)
-	return c.Spawn(string(name), a.throttle.metered(spec))
+	name = strconv.AppendUint(append(name, '.'), s.spawned, 10)
+	made, throttle := spec.New, s.throttle
+	spec.New = func() kit.Actor { return meteredActor{made(), throttle} }
+	return c.Spawn(string(name), spec)
+}
+
+func (s *children) tellFetchers(message any) {
+	s.fetcher.Tell(message)
+	s.shareFetcher.Tell(message)
+}
+
+func (s *children) isFetcher(who kit.Address) bool {
+	return who.Equal(s.fetcher) || who.Equal(s.shareFetcher)
 }

@@ -42,14 +42,13 @@ type awaitedOffsets struct {
 // checkOffsets is the message of that timer.
 type checkOffsets struct{}
 
-// awaitOffsets begins or ends the wait according to a response.
-func (a *Actor) awaitOffsets(c *kit.Context, body kmsg.Request, response kmsg.Response) {
-	w := &a.awaited
-	switch r := response.(type) {
+// note begins or ends the wait according to a response.
+func (w *awaitedOffsets) note(c *kit.Context, client *request.Client, body kmsg.Request, got kmsg.Response) {
+	switch r := got.(type) {
 	case *kmsg.EndTxnResponse, *kmsg.InitProducerIDResponse:
 		w.announcement = nil
 	case *kmsg.AddOffsetsToTxnResponse:
-		if r.ErrorCode != 0 || !request.UsesLibrdkafka(a.client) {
+		if r.ErrorCode != 0 || !request.UsesLibrdkafka(*client) {
 			return
 		}
 		w.announcement, w.since, w.misses = body.(*kmsg.AddOffsetsToTxnRequest), c.Now(), 0
@@ -60,9 +59,8 @@ func (a *Actor) awaitOffsets(c *kit.Context, body kmsg.Request, response kmsg.Re
 	}
 }
 
-// onCheckOffsets asks the group's partition of __consumer_offsets for its producers.
-func (a *Actor) onCheckOffsets(c *kit.Context) {
-	w, env := &a.awaited, a.shared.Env
+// check asks the group's partition of __consumer_offsets for its producers.
+func (w *awaitedOffsets) check(c *kit.Context, env *request.Env) {
 	if w.announcement == nil && w.timer != nil {
 		w.timer.Stop()
 		w.timer = nil
@@ -85,28 +83,27 @@ func (a *Actor) onCheckOffsets(c *kit.Context) {
 	})
 }
 
-// onProducersDescribed ends the wait if the offsets have arrived, and the connection if they are overdue.
-func (a *Actor) onProducersDescribed(c *kit.Context, m interbroker.Answered) {
-	w := &a.awaited
+// areOverdue ends the wait if the offsets have arrived or are overdue, and reports whether they are overdue.
+func (w *awaitedOffsets) areOverdue(m interbroker.Answered) bool {
 	if w.announcement == nil || m.Token != w.token {
-		return
+		return false
 	}
 	r, is := m.Response.(*kmsg.DescribeProducersResponse)
 	if !is || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
 		r.Topics[0].Partitions[0].ErrorCode != 0 {
 		w.misses = 0
-		return
+		return false
 	}
 	earliest := w.since.Add(-offsetsClockSkew).UnixMilli()
 	for _, p := range r.Topics[0].Partitions[0].ActiveProducers {
 		hasWritten := p.CurrentTxnStartOffset >= 0 && p.LastTimestamp >= earliest
 		if p.ProducerID == w.announcement.ProducerID && hasWritten {
 			w.announcement = nil
-			return
+			return false
 		}
 	}
 	if w.misses++; w.misses >= maxOffsetsMisses {
 		w.announcement = nil
-		a.drain(c, lingerTime)
 	}
+	return w.announcement == nil
 }

@@ -22,15 +22,21 @@ const (
 
 var errStaleConnection = errors.New("the producer has gone on with a newer connection")
 
-// orderFor returns this connection as transactions compare it, or nil if its age says nothing.
+// connectionOrder is the place of a connection among those of its node.
+type connectionOrder struct {
+	coordinatorkit.Connection
+	oldHandshake bool // The client has sent version 0 of ApiVersions.
+}
+
+// of returns this connection as transactions compare it, or nil if its age says nothing.
 //
 // That is so for kafka-go, which takes any connection of a pool for each request, and does not retry. It is
 // recognized by flexible requests after version 0 of ApiVersions.
-func (a *Actor) orderFor(body kmsg.Request) *coordinatorkit.Connection {
-	if a.oldHandshake && body.IsFlexible() {
+func (o *connectionOrder) of(body kmsg.Request) *coordinatorkit.Connection {
+	if o.oldHandshake && body.IsFlexible() {
 		return nil
 	}
-	return &a.order
+	return &o.Connection
 }
 
 // isDelayedCommit reports whether a request is a TxnOffsetCommit whose producer has since committed offsets
@@ -40,7 +46,7 @@ func (a *Actor) isDelayedCommit(body kmsg.Request) bool {
 	if !is || r.Version >= firstTxnV2Commit {
 		return false
 	}
-	order := a.orderFor(body)
+	order := a.order.of(body)
 	if order == nil || !a.shared.Env.May(a.client, acl.Write, acl.TransactionalID(r.TransactionalID)) {
 		return false
 	}

@@ -37,6 +37,20 @@
 // slot before any work on it begins. A produce request also waits while the one before it is being verified
 // with a transaction coordinator.
 //
+// # Parts
+//
+// Actor has the socket and its phase, and passes each request to its handler. It holds these parts by value:
+//
+//	pipeline         pipelining.go        the requests from their arrival until their replies are sent
+//	produceQueue     produce.go           the produce requests that wait for a verification
+//	children         actor.go             the actors that answer requests
+//	gracefulClose    lifecycle.go         the deadline of draining and lingering
+//	credential       revocation.go        the validity of the client's authentication
+//	redirect         redirect.go          whether the client has to go to another node
+//	connectionOrder  connection_order.go  the age of the connection, for transactions
+//	awaitedOffsets   awaited_offsets.go   the offsets that a transaction has announced
+//	injection        injected_faults.go   the delays and closes of injected faults
+//
 // # Bounds
 //
 //	what                           bound                           at the bound

@@ -16,6 +16,8 @@ import (
 )
 
 // injection is the state of the faults that have hit the requests of a connection; see package requestfault.
+//
+// Invariant: a delay is in delays exactly while it holds, and none holds once the node shuts down.
 type injection struct {
 	delays  []*delay // those that are not over; at most one for each request in flight
 	closing bool     // No further request begins, and the connection closes once it is idle.
@@ -49,8 +51,8 @@ func (a *Actor) inject(c *kit.Context, m *received) (taken bool) {
 	}
 	c.Log().Debug().Stringer("fault", m.hit.Fault).Msg("a fault hits a request")
 	if m.hit.Action == requestfault.Delay {
-		m.delay = a.newDelay(m.hit)
-		a.parked = slices.Insert(a.parked, 0, *m)
+		m.delay = a.injection.newDelay(m.hit)
+		a.pipeline.parked = slices.Insert(a.pipeline.parked, 0, *m)
 		return true
 	}
 	if m.hit.Closes() {
@@ -61,7 +63,7 @@ func (a *Actor) inject(c *kit.Context, m *received) (taken bool) {
 		a.drop(*m)
 	case rest == nil, m.sasl != nil && m.hit.Rewrites():
 		if returnsRecords(m.hit.Key) {
-			a.fetching++
+			a.pipeline.fetching++
 		}
 		a.answer(a.open(pending{request: m.request, cost: m.cost, since: c.Now()}, false), m.hit.Response(nil))
 	default:
@@ -109,39 +111,39 @@ func (a *Actor) partitionsOf(body kmsg.Request) []request.Partition {
 	return nil
 }
 
-func (a *Actor) onSessionChanged(m share.SessionChanged) {
-	if a.injection.shareSessions == nil {
-		a.injection.shareSessions = map[shareMember][]request.Partition{}
+func (f *injection) onSessionChanged(m share.SessionChanged) {
+	if f.shareSessions == nil {
+		f.shareSessions = map[shareMember][]request.Partition{}
 	}
 	member := shareMember{m.Group, m.Member}
-	if a.injection.shareSessions[member] = m.Partitions; len(m.Partitions) == 0 {
-		delete(a.injection.shareSessions, member)
+	if f.shareSessions[member] = m.Partitions; len(m.Partitions) == 0 {
+		delete(f.shareSessions, member)
 	}
 }
 
 // injectReply returns the reply that takes the place of r after a fault has hit its request.
-func (a *Actor) injectReply(hit *requestfault.Hit, r reply) reply {
+func (f *injection) injectReply(hit *requestfault.Hit, r reply, large *kit.Budget) reply {
 	switch hit.Action {
 	case requestfault.DropResponse:
-		r.release(a.shared.large)
+		r.release(large)
 		return reply{}
 	case requestfault.DelayResponse:
-		r.delay = a.newDelay(hit)
+		r.delay = f.newDelay(hit)
 	}
 	return r
 }
 
-func (a *Actor) newDelay(hit *requestfault.Hit) *delay {
-	d := &delay{hit: hit, isOver: a.injection.shuttingDown}
+func (f *injection) newDelay(hit *requestfault.Hit) *delay {
+	d := &delay{hit: hit, isOver: f.shuttingDown}
 	if !d.isOver {
-		a.injection.delays = append(a.injection.delays, d)
+		f.delays = append(f.delays, d)
 	}
 	return d
 }
 
 // endDelays lets the requests and replies go on whose delays are chosen.
-func (a *Actor) endDelays(chosen func(*delay) bool) {
-	a.injection.delays = slices.DeleteFunc(a.injection.delays, func(d *delay) bool {
+func (f *injection) endDelays(chosen func(*delay) bool) {
+	f.delays = slices.DeleteFunc(f.delays, func(d *delay) bool {
 		if d.isOver = chosen(d); d.isOver && d.timer != nil {
 			d.timer.Stop()
 		}
@@ -149,27 +151,29 @@ func (a *Actor) endDelays(chosen func(*delay) bool) {
 	})
 }
 
-func (a *Actor) onDelayOver(m delayOver) { a.endDelays(func(d *delay) bool { return d == m.delay }) }
-
-// checkDelays ends the delays whose fault has been removed, or whose timer message is lost.
-func (a *Actor) checkDelays() {
-	a.endDelays(func(d *delay) bool { return d.hit.Removed() || d.checks.Overdue(d.hit.Delay) })
+func (f *injection) onDelayOver(m delayOver) {
+	f.endDelays(func(d *delay) bool { return d == m.delay })
 }
 
-// stopInjecting ends all delays, so that they hold up no shutdown.
-func (a *Actor) stopInjecting() {
-	a.injection.shuttingDown = true
-	a.endDelays(func(*delay) bool { return true })
+// checkDelays ends the delays whose fault has been removed, or whose timer message is lost.
+func (f *injection) checkDelays() {
+	f.endDelays(func(d *delay) bool { return d.hit.Removed() || d.checks.Overdue(d.hit.Delay) })
+}
+
+// stop ends all delays, so that they hold up no shutdown.
+func (f *injection) stop() {
+	f.shuttingDown = true
+	f.endDelays(func(*delay) bool { return true })
 }
 
 // beginClosing drops the requests behind the current one, and ends the wait of the fetches before it.
 func (a *Actor) beginClosing() {
 	a.injection.closing = true
-	for _, m := range a.parked {
+	for _, m := range a.pipeline.parked {
 		a.drop(m)
 	}
-	a.parked = nil
-	a.tellFetchers(fetch.Hurry{})
+	a.pipeline.parked = nil
+	a.children.tellFetchers(fetch.Hurry{})
 }
 
 // proceedInjection starts the timers of new delays, and closes the connection if a fault has asked for that.
@@ -183,10 +187,10 @@ func (a *Actor) proceedInjection(c *kit.Context) {
 			d.timer = c.After(d.hit.Delay, delayOver{d})
 		}
 	}
-	if !a.injection.closing || a.phase >= lingering || !a.idle() {
+	if !a.injection.closing || a.phase >= lingering || !a.pipeline.idle() {
 		return
 	}
-	a.closeReason = endedInjected
+	a.closing.reason = endedInjected
 	if a.injection.pastHandshake {
 		a.drain(c, lingerTime)
 		return
@@ -210,10 +214,10 @@ func resetInnermost(socket net.Conn) {
 }
 
 // notePastHandshake notes a request whose response a reset could discard.
-func (a *Actor) notePastHandshake(p *pending, silent bool) {
+func (f *injection) notePastHandshake(p *pending, silent bool) {
 	key := kmsg.Key(p.request.Key)
 	isHandshake := key == kmsg.ApiVersions || key == kmsg.SASLHandshake || key == kmsg.SASLAuthenticate
-	if !silent && (!isHandshake || a.injection.closing) {
-		a.injection.pastHandshake = true
+	if !silent && (!isHandshake || f.closing) {
+		f.pastHandshake = true
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 )
 
@@ -25,58 +26,40 @@ func (a *Actor) proceed(c *kit.Context) {
 	for {
 		a.unpark(c)
 		a.maybeFlush(c)
-		if len(a.parked) == 0 || a.phase >= lingering || a.full() || !a.mayBegin(a.parked[0]) {
+		if a.phase >= lingering || !a.pipeline.mayUnpark(&a.settings) {
 			break
 		}
 	}
-	if len(a.parked) > 0 && a.fetching > 0 { // requests that were read hold memory
-		a.tellFetchers(fetch.Hurry{})
+	if len(a.pipeline.parked) > 0 && a.pipeline.fetching > 0 { // requests that were read hold memory
+		a.children.tellFetchers(fetch.Hurry{})
 	}
 	a.proceedInjection(c)
-	if a.phase == draining && a.idle() {
+	if a.phase == draining && a.pipeline.idle() {
 		a.linger(c)
 	}
-	if a.phase == closed {
-		a.maybeStop(c)
-	}
+	a.maybeStop(c)
 }
 
 // unpark begins parked requests as far as the limits allow. Replies that the writer then sends may make room
 // for more.
 func (a *Actor) unpark(c *kit.Context) {
-	a.collect()
-	for len(a.parked) > 0 && a.phase < lingering && !a.full() && a.mayBegin(a.parked[0]) {
-		next := a.parked[0]
-		a.parked[0] = received{}
-		a.parked = a.parked[1:]
+	a.pipeline.collect()
+	for a.phase < lingering && a.pipeline.mayUnpark(&a.settings) {
+		next := a.pipeline.parked[0]
+		a.pipeline.parked[0] = received{}
+		a.pipeline.parked = a.pipeline.parked[1:]
 		a.begin(c, next)
-		a.collect()
+		a.pipeline.collect()
 	}
-	if len(a.parked) == 0 {
-		a.parked = nil
-	}
-}
-
-// idle reports whether the replies to all accepted requests have been sent.
-func (a *Actor) idle() bool {
-	return a.slots.count() == 0 && len(a.parked) == 0 && len(a.ready) == 0 && !a.writing
-}
-
-// collect moves the replies that are next in request order from their slots to a.ready.
-func (a *Actor) collect() {
-	for {
-		one, ok := a.slots.take()
-		if !ok {
-			return
-		}
-		a.ready = append(a.ready, one)
+	if len(a.pipeline.parked) == 0 {
+		a.pipeline.parked = nil
 	}
 }
 
 // markSent accounts for replies that have been sent, and returns their credits to the reader.
 func (a *Actor) markSent(l load) {
-	a.queued -= l.bytes
-	a.fetching -= l.fetches
+	a.pipeline.queued -= l.bytes
+	a.pipeline.fetching -= l.fetches
 	a.stats.bytesOut.Add(l.sent)
 	for range l.replies {
 		<-a.credits
@@ -85,24 +68,24 @@ func (a *Actor) markSent(l load) {
 
 // maybeFlush sends the ready replies if the writer is idle.
 func (a *Actor) maybeFlush(c *kit.Context) {
-	if a.writing || len(a.ready) == 0 || a.phase == closed {
+	if a.pipeline.writing || len(a.pipeline.ready) == 0 || a.phase == closed {
 		return
 	}
-	a.replied = true
-	before := loadOf(a.ready...)
-	rest, err := a.writer.tryWrite(a.ready)
+	a.pipeline.replied = true
+	before := loadOf(a.pipeline.ready...)
+	rest, err := a.writer.tryWrite(a.pipeline.ready)
 	if err != nil {
 		a.close(c, endedByWrite, err)
 		return
 	}
 	if len(rest) == 0 {
 		a.markSent(before)
-		clear(a.ready)
-		a.ready = a.ready[:0]
+		clear(a.pipeline.ready)
+		a.pipeline.ready = a.pipeline.ready[:0]
 		return
 	}
-	a.ready = nil
-	a.writing = true
+	a.pipeline.ready = nil
+	a.pipeline.writing = true
 	c.Guard(func() { // The writer must not get files that a replacement has closed.
 		for i := range rest {
 			rest[i].holding.Take()
@@ -113,7 +96,7 @@ func (a *Actor) maybeFlush(c *kit.Context) {
 }
 
 func (a *Actor) onFlushed(c *kit.Context, m flushed) {
-	a.writing = false
+	a.pipeline.writing = false
 	a.markSent(m.load)
 	if m.err != nil {
 		a.close(c, endedByWrite, m.err)
@@ -156,6 +139,18 @@ func reasonOf(err error) string {
 	return endedByClient
 }
 
+// gracefulClose bounds how long a connection drains or lingers.
+type gracefulClose struct {
+	reason string         // is counted once the connection has closed
+	timer  kit.Timer      // sends closeDeadline; nil while the connection serves
+	within time.Duration  // the delay of timer
+	checks request.Checks // since timer was started, in case its message is lost
+}
+
+func (g *gracefulClose) start(c *kit.Context, delay time.Duration) {
+	g.timer, g.within, g.checks = c.After(delay, closeDeadline{}), delay, 0
+}
+
 // drain begins a graceful close. Further requests are dropped, and waiting fetches return the data that is
 // available.
 func (a *Actor) drain(c *kit.Context, within time.Duration) {
@@ -164,25 +159,15 @@ func (a *Actor) drain(c *kit.Context, within time.Duration) {
 	}
 	a.phase = draining
 	a.throttle.end()
-	a.tellFetchers(fetch.Finish{})
-	a.closeAfter(c, within)
-}
-
-func (a *Actor) closeAfter(c *kit.Context, delay time.Duration) {
-	a.timer, a.closeWithin, a.closeChecks = c.After(delay, closeDeadline{}), delay, 0
+	a.children.tellFetchers(fetch.Finish{})
+	a.closing.start(c, within)
 	a.startChecks(c)
-}
-
-func (a *Actor) tellFetchers(message any) {
-	a.fetcher.Tell(message)
-	a.shareFetcher.Tell(message)
 }
 
 // linger half-closes the connection and waits for the client to close its side.
 func (a *Actor) linger(c *kit.Context) {
-	if !a.replied {
-		Reset(a.accepted)
-		a.close(c, endedDrained, nil)
+	if !a.pipeline.replied {
+		a.abort(c, endedDrained, nil)
 		return
 	}
 	half, ok := a.socket.(interface{ CloseWrite() error })
@@ -191,8 +176,9 @@ func (a *Actor) linger(c *kit.Context) {
 		return
 	}
 	a.phase = lingering
-	a.timer.Stop()
-	a.closeAfter(c, lingerTime)
+	a.closing.timer.Stop()
+	a.closing.start(c, lingerTime)
+	a.startChecks(c)
 }
 
 // Reset makes the next Close of a socket send a TCP RST. A client that reads EOF in place of its first
@@ -211,7 +197,7 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 	}
 	a.phase = closed
 	if reason == endedDrained {
-		reason = a.closeReason
+		reason = a.closing.reason
 	}
 	a.shared.Metrics.ended.WithLabelValues(reason).Inc()
 	c.Log().Debug().Err(err).Str("reason", reason).Msg("connection closed")
@@ -228,32 +214,20 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 func (a *Actor) release() {
 	a.end()
 	_ = a.socket.Close() // nothing can be done about an error
-	for _, timer := range []kit.Timer{a.timer, a.refusal, a.expiry, a.checks, a.awaited.timer} {
+	timers := []kit.Timer{a.closing.timer, a.credential.refusal, a.credential.expiry, a.checks, a.awaited.timer}
+	for _, timer := range timers {
 		if timer != nil {
 			timer.Stop()
 		}
 	}
-	a.stopInjecting()
-	a.slots.each(func(one *slot) {
-		if one.pending.cost != nil {
-			one.pending.cost.release()
-		}
-		one.reply.release(a.shared.large)
-	})
-	a.slots, a.produces = slots{}, nil
-	for i := range a.parked {
-		a.parked[i].cost.release()
-	}
-	a.parked = nil
-	for i := range a.ready {
-		a.ready[i].release(a.shared.large)
-	}
-	a.ready = nil
+	a.injection.stop()
+	a.pipeline.release(a.shared.large)
+	a.produces = nil
 }
 
-// maybeStop ends the actor once its goroutines have ended.
+// maybeStop ends the actor once it is closed and its goroutines have ended.
 func (a *Actor) maybeStop(c *kit.Context) {
-	if !a.reading && !a.writing {
+	if a.phase == closed && !a.reading && !a.pipeline.writing {
 		c.Stop(c.Self())
 	}
 }
@@ -262,7 +236,7 @@ func (a *Actor) maybeStop(c *kit.Context) {
 func (a *Actor) onStopping(c *kit.Context) {
 	a.listed.Release()
 	if a.phase != closed {
-		if c.Failed() != nil || a.slots.count() > 0 {
+		if c.Failed() != nil || a.pipeline.slots.count() > 0 {
 			Reset(a.accepted)
 		}
 		a.phase = closed

@@ -61,7 +61,6 @@ const (
 	endedStalled    = "stalled"   // the node is stalled, which the health monitor has logged
 	endedRate       = "rate"      // a host opens connections too fast
 	endedInjected   = "injected"  // a fault on a request has closed it
-	latencyName     = "request_duration_seconds"
 	metricNamespace = "chronik"
 )
 
@@ -70,12 +69,16 @@ func NewMetrics(registry prometheus.Registerer, sessions *fetch.Sessions, budget
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Namespace: metricNamespace, Name: name, Help: help})
 	}
+	counters := func(name, help string, labels ...string) *prometheus.CounterVec {
+		opts := prometheus.CounterOpts{Namespace: metricNamespace, Name: name, Help: help}
+		return prometheus.NewCounterVec(opts, labels)
+	}
 	gauge := func(name, help string, value func() float64) prometheus.Collector {
 		opts := prometheus.GaugeOpts{Namespace: metricNamespace, Name: name, Help: help}
 		return prometheus.NewGaugeFunc(opts, value)
 	}
 	latency := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Namespace: metricNamespace, Name: latencyName,
+		Namespace: metricNamespace, Name: "request_duration_seconds",
 		Help:    "Time from the arrival of a request to its reply being ready.",
 		Buckets: prometheus.ExponentialBuckets(0.0001, 4, 9), // 100 µs to 6.5 s
 	}, []string{"api"})
@@ -85,18 +88,12 @@ func NewMetrics(registry prometheus.Registerer, sessions *fetch.Sessions, budget
 		budgetWaits:       counter("request_memory_waits_total", "Requests that had to wait for memory."),
 		budgetWaitSeconds: counter("request_memory_wait_seconds_total", "Time requests waited for memory."),
 		unserved:          counter("requests_unserved_total", "Requests of an unsupported API or version."),
-		ended: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: metricNamespace, Name: "connections_ended_total", Help: "Ended connections by reason.",
-		}, []string{"reason"}),
-		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: metricNamespace, Name: "connections_refused_total", Help: "Refused connections by reason.",
-		}, []string{"reason"}),
-		handshakes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: metricNamespace, Name: "tls_handshakes_total", Help: "TLS handshakes of clients by result.",
-		}, []string{"listener", "result"}),
-		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: metricNamespace, Name: "logins_total", Help: "Logins of clients by mechanism and result.",
-		}, []string{"listener", "mechanism", "result"}),
+		ended:             counters("connections_ended_total", "Ended connections by reason.", "reason"),
+		refused:           counters("connections_refused_total", "Refused connections by reason.", "reason"),
+		handshakes: counters("tls_handshakes_total", "TLS handshakes of clients by result.",
+			"listener", "result"),
+		logins: counters("logins_total", "Logins of clients by mechanism and result.",
+			"listener", "mechanism", "result"),
 		seconds:     observers(latency),
 		logSamplers: newLogSamplers(),
 	}
@@ -160,26 +157,23 @@ const (
 	resultBusy   = "busy" // rejected unchecked, because of overload
 )
 
+func resultOf(err error, isBusy bool) string {
+	switch {
+	case isBusy:
+		return resultBusy
+	case err != nil:
+		return resultFailed
+	}
+	return resultDone
+}
+
 // countHandshake counts a TLS handshake.
 func (m *Metrics) countHandshake(listener string, err error) {
-	result := resultDone
-	if err != nil {
-		result = resultFailed
-	}
-	if errors.Is(err, errTooManyHandshakes) {
-		result = resultBusy
-	}
-	m.handshakes.WithLabelValues(listener, result).Inc()
+	m.handshakes.WithLabelValues(listener, resultOf(err, errors.Is(err, errTooManyHandshakes))).Inc()
 }
 
 // countAuth counts a SASL authentication that has succeeded or failed.
 func (m *Metrics) countAuth(listener, mechanism string, err error) {
-	result := resultDone
-	if err != nil {
-		result = resultFailed
-	}
-	if known, is := errors.AsType[*login.Error](err); is && known.Busy {
-		result = resultBusy
-	}
-	m.logins.WithLabelValues(listener, mechanism, result).Inc()
+	known, is := errors.AsType[*login.Error](err)
+	m.logins.WithLabelValues(listener, mechanism, resultOf(err, is && known.Busy)).Inc()
 }

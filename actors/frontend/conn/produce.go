@@ -25,12 +25,25 @@ type queuedProduce struct {
 	proposals []produce.Proposal
 }
 
+// produceQueue has the produce requests whose appends are not proposed yet, oldest first.
+type produceQueue []queuedProduce
+
+func (q produceQueue) isFirst(slot uint64) bool { return len(q) > 0 && q[0].number == slot }
+
+// pop drops the first request. The queue is empty already if the connection has closed.
+func (q *produceQueue) pop() {
+	if len(*q) > 1 {
+		(*q)[0], *q = queuedProduce{}, (*q)[1:]
+	} else {
+		*q = nil
+	}
+}
+
 // produce answers a produce request, now or when those before it have been proposed.
 func (a *Actor) produce(c *kit.Context, p pending) {
-	silent := p.request.Body.(*kmsg.ProduceRequest).Acks == 0
-	one := queuedProduce{number: a.open(p, silent)}
-	if len(a.produces) > 0 || a.beginProduce(c, &one) {
-		a.produces = append(a.produces, one)
+	queued := queuedProduce{number: a.open(p, isUnanswered(p.request.Body))}
+	if len(a.produces) > 0 || a.beginProduce(c, &queued) {
+		a.produces = append(a.produces, queued)
 	}
 }
 
@@ -40,18 +53,7 @@ func (a *Actor) proposeHeld(c *kit.Context) {
 		if a.beginProduce(c, &a.produces[0]) {
 			return
 		}
-		a.unhold()
-	}
-}
-
-func (a *Actor) unhold() {
-	if len(a.produces) == 0 {
-		return // the connection has closed
-	}
-	a.produces[0] = queuedProduce{}
-	a.produces = a.produces[1:]
-	if len(a.produces) == 0 {
-		a.produces = nil
+		a.produces.pop()
 	}
 }
 
@@ -60,7 +62,7 @@ func (a *Actor) unhold() {
 // The connection sends the appends itself, in order, with the write actor as their reply address: if the
 // write actors sent them, the appends of two requests of this connection could overtake each other.
 func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) {
-	p := a.slots.get(h.number)
+	p := a.pipeline.slots.get(h.number)
 	if p == nil {
 		return false // the connection has closed
 	}
@@ -76,7 +78,8 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 		return false
 	}
 	verifying = gather.Unverified()
-	h.child = a.spawn(c, "write", p.request.CorrelationID, produce.Spec(h.number, gather, timeout, c.Log()))
+	spec := produce.Spec(h.number, gather, timeout, c.Log())
+	h.child = a.children.spawn(c, "write", p.request.CorrelationID, spec)
 	p.child, p.gather = h.child, gather
 	h.proposals = proposals
 	if !verifying {
@@ -87,22 +90,18 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 
 // onVerified proposes the batches that have passed schema validation and transaction verification.
 func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
-	if a.isFirstHeld(m.Slot) {
-		a.slots.get(m.Slot).gather.Propose(a.produces[0].proposals, a.produces[0].child, m.Refused)
-		a.unhold()
+	if a.produces.isFirst(m.Slot) {
+		a.pipeline.slots.get(m.Slot).gather.Propose(a.produces[0].proposals, a.produces[0].child, m.Refused)
+		a.produces.pop()
 		a.proposeHeld(c)
 	}
-}
-
-func (a *Actor) isFirstHeld(slot uint64) bool {
-	return len(a.produces) > 0 && a.produces[0].number == slot
 }
 
 // onWritten handles the result of a write actor. Appends that still awaited verification are never proposed.
 func (a *Actor) onWritten(c *kit.Context, m produce.Done) {
 	a.written(c, m)
-	if a.isFirstHeld(m.Slot) {
-		a.unhold()
+	if a.produces.isFirst(m.Slot) {
+		a.produces.pop()
 		a.proposeHeld(c)
 	}
 }
@@ -110,7 +109,7 @@ func (a *Actor) onWritten(c *kit.Context, m produce.Done) {
 // written fills the slot of a produce request. With acks=0 an error cannot be reported, so the connection
 // closes, and the client asks for the leaders again.
 func (a *Actor) written(c *kit.Context, m produce.Done) {
-	p := a.slots.get(m.Slot)
+	p := a.pipeline.slots.get(m.Slot)
 	if p == nil {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -468,10 +469,5 @@ func (e *notKafkaError) Unwrap() error { return e.cause }
 
 // isText reports whether the prefix is the beginning of a text protocol, like "GET ".
 func isText(prefix [4]byte) bool {
-	for _, b := range prefix {
-		if b < ' ' || b > '~' {
-			return false
-		}
-	}
-	return binary.BigEndian.Uint32(prefix[:]) != 0
+	return !slices.ContainsFunc(prefix[:], func(b byte) bool { return b < ' ' || b > '~' })
 }

@@ -56,32 +56,32 @@ func (a *Actor) onCheck(c *kit.Context) {
 	if a.checks == nil {
 		return // The message was already in the batch when the timer was stopped.
 	}
-	for number := a.slots.first; number < a.checked; number++ {
-		switch p := a.slots.get(number); {
+	for number := a.pipeline.slots.first; number < a.checked; number++ {
+		switch p := a.pipeline.slots.get(number); {
 		case a.phase == closed:
 			return
 		case p == nil:
 		case !p.child.IsZero():
 			p.child.Tell(request.Inquiry{Slot: number, ReplyTo: c.Self()})
-		case a.refusal != nil: // The timer of a failed authentication is long past.
+		case a.credential.refusal != nil: // The timer of a failed authentication is long past.
 			a.close(c, endedLogin, nil)
 		}
 	}
-	a.checked = a.slots.next
-	a.checkDelays()
-	if a.reauthenticated {
-		a.tellFetchers(fetch.Reauthenticated{Client: a.client})
+	a.checked = a.pipeline.slots.next
+	a.injection.checkDelays()
+	if a.credential.renewed {
+		a.children.tellFetchers(fetch.Reauthenticated{Client: a.client})
 	}
 	a.checkCredential(c)
 	switch {
-	case a.phase == serving && a.idle():
+	case a.phase == serving && a.pipeline.idle():
 		a.checks.Stop()
 		a.checks = nil
 	case a.phase == serving:
-	case a.closeChecks.Overdue(a.closeWithin):
+	case a.closing.checks.Overdue(a.closing.within):
 		a.close(c, endedDrained, nil)
 	default:
-		a.tellFetchers(fetch.Finish{})
+		a.children.tellFetchers(fetch.Finish{})
 	}
 }
 
@@ -89,12 +89,12 @@ func (a *Actor) onCheck(c *kit.Context) {
 // disk that hangs. Elsewhere it only ends the requests that have waited, as their deadlines would: some
 // programs exit when their only broker disconnects them.
 func (a *Actor) onAbandon(c *kit.Context) {
-	if request.IsStalled(a.shared.Env) && !a.idle() {
+	if request.IsStalled(a.shared.Env) && !a.pipeline.idle() {
 		a.abort(c, endedStalled, errAbandoned)
 		return
 	}
-	for number := a.slots.first; number < a.checked; number++ {
-		if p := a.slots.get(number); p != nil && !p.child.Equal(a.fetcher) && !p.child.Equal(a.shareFetcher) {
+	for number := a.pipeline.slots.first; number < a.checked; number++ {
+		if p := a.pipeline.slots.get(number); p != nil && !a.children.isFetcher(p.child) {
 			p.child.Tell(request.Abandon{})
 		}
 	}

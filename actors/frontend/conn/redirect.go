@@ -23,16 +23,22 @@ const (
 	librdkafka    = "librdkafka"
 )
 
-// redirects reports whether the connection has to end after a response.
-func (a *Actor) redirects(response kmsg.Response, now time.Time) bool {
-	switch env := a.shared.Env; {
-	case a.client.Software == franzGo || a.client.Listener == image.Inside || !needsOthers(response, env.NodeID):
-	case !env.MayBeStale(), a.client.Software == librdkafka && isLastNode(env):
-		a.askingSince = time.Time{}
-	case a.askingSince.IsZero():
-		a.askingSince = now
+// redirect is the progress of moving a client to another node or cluster.
+type redirect struct {
+	askingSince   time.Time // since when the client asks this node in vain; zero if it does not
+	wasServedOnce bool      // see sendAway
+}
+
+// isDue reports whether the connection has to end after a response is sent.
+func (r *redirect) isDue(env *request.Env, client *request.Client, sent kmsg.Response, now time.Time) bool {
+	switch {
+	case client.Software == franzGo || client.Listener == image.Inside || !needsOthers(sent, env.NodeID):
+	case !env.MayBeStale(), client.Software == librdkafka && isLastNode(env):
+		r.askingSince = time.Time{}
+	case r.askingSince.IsZero():
+		r.askingSince = now
 	default:
-		return now.Sub(a.askingSince) >= redirectAfter
+		return now.Sub(r.askingSince) >= redirectAfter
 	}
 	return false
 }
@@ -51,8 +57,8 @@ func (a *Actor) sendAway(c *kit.Context, m received, p pending) bool {
 	switch isFranzGo := a.client.Software == franzGo; {
 	case isFranzGo && isMetadata:
 		a.answer(a.open(p, false), withoutBrokers(asked))
-	case isFranzGo && !a.wasServedOnce:
-		a.wasServedOnce = true
+	case isFranzGo && !a.redirect.wasServedOnce:
+		a.redirect.wasServedOnce = true
 		return false
 	case isMetadata && p.request.Version >= rebootstrapVersion:
 		response := kmsg.NewPtrMetadataResponse()

@@ -19,11 +19,11 @@ func TestClientThatKeepsAskingAStaleNodeIsRedirected(t *testing.T) {
 		if env.OthersStopped = func() bool { return true }; isLastNode(env) == test.stalled {
 			t.Errorf("%+v: a node counts as the last one only while it is not stalled", test)
 		}
-		a, now := &Actor{shared: &Shared{Env: env}, client: request.Client{Listener: "public"}}, time.Unix(1, 0)
+		r, client, now := &redirect{}, &request.Client{Listener: "public"}, time.Unix(1, 0)
 		response := &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{
 			Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: test.leader}},
 		}}}
-		first, second := a.redirects(response, now), a.redirects(response, now.Add(redirectAfter))
+		first, second := r.isDue(env, client, response, now), r.isDue(env, client, response, now.Add(redirectAfter))
 		if first || second != test.want {
 			t.Errorf("%+v: got %t and then %t", test, first, second)
 		}

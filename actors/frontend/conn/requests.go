@@ -25,23 +25,11 @@ func (a *Actor) onReceived(c *kit.Context, m received) {
 	switch {
 	case a.phase != serving, a.stats.broken.Load(), a.injection.closing:
 		a.drop(m)
-	case len(a.parked) > 0 || a.full() || !a.mayBegin(m):
-		a.parked = append(a.parked, m)
+	case len(a.pipeline.parked) > 0 || a.pipeline.full(&a.settings) || !a.pipeline.mayBegin(&m):
+		a.pipeline.parked = append(a.pipeline.parked, m)
 	default:
 		a.begin(c, m)
 	}
-}
-
-// maxFetches limits the fetches of one connection whose replies have not been sent. Normal clients have one
-// at a time. A byte limit is not enough, since the size of a reply is unknown in advance, and a reply pins
-// its segments on disk.
-const maxFetches = 16
-
-// full reports whether no further request may begin: too many bytes of replies have not been sent, too many
-// fetches are open, or too many replies wait behind a slow request that has none itself.
-func (a *Actor) full() bool {
-	return a.queued > a.settings.MaxQueuedBytes || a.fetching >= maxFetches ||
-		a.slots.count() >= 2*a.settings.MaxInFlight
 }
 
 // drop forgets a request that will get no reply.
@@ -54,7 +42,7 @@ func (a *Actor) drop(m received) {
 func (a *Actor) begin(c *kit.Context, m received) {
 	switch {
 	case m.err != nil:
-		a.refuse(c, m, m.err)
+		a.refuse(c, m)
 		return
 	case requestfault.Armed(a.shared.Faults) && m.hit == nil && a.inject(c, &m):
 		return
@@ -86,25 +74,21 @@ func (a *Actor) begin(c *kit.Context, m received) {
 // refuse handles frames that are not a supported request. An unsupported ApiVersions is how a newer client
 // finds out which versions are supported (KIP-511); in all other cases it is unknown which answer the client
 // would understand, and the connection closes, as in Kafka.
-func (a *Actor) refuse(c *kit.Context, m received, err error) {
-	var unsupported *protocol.UnsupportedVersionError
-	if !errors.As(err, &unsupported) {
-		reason := endedGarbage
-		if errors.Is(err, errResponseTooLarge) {
-			reason = endedByRequest
+func (a *Actor) refuse(c *kit.Context, m received) {
+	reason := endedGarbage
+	if unsupported, is := errors.AsType[*protocol.UnsupportedVersionError](m.err); is {
+		a.shared.Metrics.unserved.Inc()
+		if kmsg.Key(unsupported.Header.Key) == kmsg.ApiVersions {
+			p := pending{request: &protocol.Request{Header: unsupported.Header}, cost: m.cost, since: c.Now()}
+			a.answer(a.open(p, false), unsupportedVersions())
+			return
 		}
-		a.drop(m)
-		a.close(c, reason, err)
-		return
+		reason = endedVersion
+	} else if errors.Is(m.err, errResponseTooLarge) {
+		reason = endedByRequest
 	}
-	a.shared.Metrics.unserved.Inc()
-	if kmsg.Key(unsupported.Header.Key) != kmsg.ApiVersions {
-		a.drop(m)
-		a.close(c, endedVersion, err)
-		return
-	}
-	p := pending{request: &protocol.Request{Header: unsupported.Header}, cost: m.cost, since: c.Now()}
-	a.answer(a.open(p, false), unsupportedVersions())
+	a.drop(m)
+	a.close(c, reason, m.err)
 }
 
 // unsupportedVersions returns only the supported versions of ApiVersions: a client that got the whole list,
@@ -113,19 +97,18 @@ func unsupportedVersions() kmsg.Response {
 	response := kmsg.NewPtrApiVersionsResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)
 	for _, version := range protocol.Versions() {
-		if version.Key != int16(kmsg.ApiVersions) {
-			continue
+		if version.Key == int16(kmsg.ApiVersions) {
+			key := kmsg.NewApiVersionsResponseApiKey()
+			key.ApiKey, key.MinVersion, key.MaxVersion = version.Key, version.Min, version.Max
+			response.ApiKeys = append(response.ApiKeys, key)
 		}
-		key := kmsg.NewApiVersionsResponseApiKey()
-		key.ApiKey, key.MinVersion, key.MaxVersion = version.Key, version.Min, version.Max
-		response.ApiKeys = append(response.ApiKeys, key)
 	}
 	return response
 }
 
 // handle answers everything but produce and fetch.
 func (a *Actor) handle(c *kit.Context, p pending) {
-	client := request.WithConnection(a.client, a.orderFor(p.request.Body))
+	client := request.WithConnection(a.client, a.order.of(p.request.Body))
 	response, task := api.Handle(a.shared.Env, client, p.request)
 	a.noteSoftware(p.request.Body, response)
 	number := a.open(p, false)
@@ -134,7 +117,7 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 	}
 	if response != nil {
 		a.answer(number, response)
-		if a.redirects(response, p.since) {
+		if a.redirect.isDue(a.shared.Env, &a.client, response, p.since) {
 			a.drain(c, lingerTime)
 		}
 		return
@@ -148,8 +131,8 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 		return
 	}
 	spec := call.Spec(task, c.Self(), number, c.Log())
-	child := a.spawn(c, "call", p.request.CorrelationID, spec)
-	a.slots.get(number).child = child
+	child := a.children.spawn(c, "call", p.request.CorrelationID, spec)
+	a.pipeline.slots.get(number).child = child
 	if ordered, is := task.(call.Ordered); is {
 		ordered.Send(child)
 	}
@@ -161,52 +144,50 @@ func (a *Actor) noteSoftware(body kmsg.Request, response kmsg.Response) {
 	if !ok {
 		return
 	}
-	if a.oldHandshake = asked.Version == 0; asked.Version < 3 {
-		return
+	a.order.oldHandshake = asked.Version == 0
+	answer, ok := response.(*kmsg.ApiVersionsResponse)
+	if ok && asked.Version >= 3 && answer.ErrorCode == int16(protocol.None) {
+		a.client.Software, a.client.SoftwareVersion = asked.ClientSoftwareName, asked.ClientSoftwareVersion
+		a.publishClient()
 	}
-	if answer, ok := response.(*kmsg.ApiVersionsResponse); !ok || answer.ErrorCode != int16(protocol.None) {
-		return
-	}
-	a.client.Software, a.client.SoftwareVersion = asked.ClientSoftwareName, asked.ClientSoftwareVersion
-	a.publishClient()
 }
 
 // fetch passes a Fetch request, whose size is bytes, to the fetch actor of this connection.
 func (a *Actor) fetch(c *kit.Context, p pending, bytes int64) {
-	if a.fetcher.IsZero() {
+	if a.children.fetcher.IsZero() {
 		spec := fetch.Spec(a.shared.Env, a.shared.Sessions, a.client, c.Log())
-		a.fetcher = a.spawn(c, "fetch", p.request.CorrelationID, spec)
+		a.children.fetcher = a.children.spawn(c, "fetch", p.request.CorrelationID, spec)
 	}
-	p.child = a.fetcher
-	a.fetching++
+	p.child = a.children.fetcher
+	a.pipeline.fetching++
 	number := a.open(p, false)
 	empty := a.throttle.fetch(p.request)
-	a.fetcher.Tell(fetch.Read{
+	a.children.fetcher.Tell(fetch.Read{
 		Slot: number, Request: p.request, Bytes: bytes, Empty: empty, Injected: p.hit.PartitionError(),
 	})
 	if a.phase == draining {
-		a.fetcher.Tell(fetch.Finish{})
+		a.children.fetcher.Tell(fetch.Finish{})
 	}
 }
 
 // shareRecords hands the request to the actor for share groups of this connection.
 func (a *Actor) shareRecords(c *kit.Context, p pending) {
-	if a.shareFetcher.IsZero() {
+	if a.children.shareFetcher.IsZero() {
 		spec := share.Spec(a.shared.Env, &a.shared.ShareSessions, a.client, c.Log())
-		a.shareFetcher = a.spawn(c, "share", p.request.CorrelationID, spec)
+		a.children.shareFetcher = a.children.spawn(c, "share", p.request.CorrelationID, spec)
 	}
-	p.child = a.shareFetcher
+	p.child = a.children.shareFetcher
 	empty := false
 	if returnsRecords(kmsg.Key(p.request.Key)) {
-		a.fetching++
+		a.pipeline.fetching++
 		empty = a.throttle.fetch(p.request)
 	}
-	a.shareFetcher.Tell(share.Request{
+	a.children.shareFetcher.Tell(share.Request{
 		Slot: a.open(p, false), Request: p.request, Empty: empty,
 		Injected: p.hit.PartitionError(), Reports: a.shared.Faults != nil,
 	})
 	if a.phase == draining {
-		a.shareFetcher.Tell(fetch.Finish{})
+		a.children.shareFetcher.Tell(fetch.Finish{})
 	}
 }
 
@@ -215,21 +196,21 @@ func returnsRecords(key kmsg.Key) bool { return key == kmsg.Fetch || key == kmsg
 
 // onCalled takes the answer of a call actor.
 func (a *Actor) onCalled(c *kit.Context, m request.Done) {
-	switch p := a.slots.get(m.Slot); {
+	switch p := a.pipeline.slots.get(m.Slot); {
 	case p == nil, a.withholdsToken(c, p.request):
 	case api.IsStaleConnection(m.Body):
 		a.abort(c, endedByRequest, errStaleConnection)
 	case api.Disconnects(a.client, m.Body):
 		a.abort(c, endedByRequest, errRetry)
 	default:
-		a.awaitOffsets(c, p.request.Body, m.Body)
+		a.awaited.note(c, &a.client, p.request.Body, m.Body)
 		a.answer(m.Slot, m.Body)
 	}
 }
 
 // onWaits releases the request memory of a fetch while it waits for data.
 func (a *Actor) onWaits(m fetch.Waits) {
-	if p := a.slots.get(m.Slot); p != nil {
+	if p := a.pipeline.slots.get(m.Slot); p != nil {
 		p.cost.release()
 	}
 }
@@ -237,14 +218,10 @@ func (a *Actor) onWaits(m fetch.Waits) {
 // onFetched takes the answer of the fetch actor.
 func (a *Actor) onFetched(m fetch.Done) {
 	frame := m.Take()
-	p := a.slots.get(m.Slot)
-	if p == nil {
+	p := a.pipeline.slots.get(m.Slot)
+	if p == nil || p.hit.Rewrites() {
 		frame.Release()
-		return
-	}
-	if p.hit.Rewrites() {
-		frame.Release()
-		a.answer(m.Slot, nil)
+		a.answer(m.Slot, nil) // It ignores a slot that is not open.
 		return
 	}
 	a.throttle.fetched(p.request, frame.Bytes, frame.Size())
@@ -256,7 +233,7 @@ const smallReply = 128
 
 // answer encodes a response into its slot.
 func (a *Actor) answer(number uint64, body kmsg.Response) {
-	if p := a.slots.get(number); p != nil {
+	if p := a.pipeline.slots.get(number); p != nil {
 		if p.hit.Rewrites() {
 			body = p.hit.Response(body)
 		}
@@ -271,47 +248,49 @@ func (a *Actor) answer(number uint64, body kmsg.Response) {
 	}
 }
 
+// open allocates the reply slot of a request, and returns its number.
+func (a *Actor) open(p pending, silent bool) uint64 {
+	silent = silent || p.hit != nil && p.hit.Action == requestfault.DropResponse
+	a.injection.notePastHandshake(&p, silent)
+	return a.pipeline.open(&p, silent)
+}
+
 // fill ends a request: its reply is ready, its memory is given back.
 func (a *Actor) fill(number uint64, r reply) {
-	p := a.slots.get(number)
+	p := a.pipeline.slots.get(number)
 	if p.hit != nil {
-		r = a.injectReply(p.hit, r)
+		r = a.injection.injectReply(p.hit, r, a.shared.large)
 	}
 	r.hold(&a.holdings, a.shared.large)
 	p.cost.release()
-	key := kmsg.Key(p.request.Key)
-	a.begun[kindOf(key)]--
-	l := loadOf(r)
-	if returnsRecords(key) && l.fetches == 0 {
-		a.fetching--
-	}
 	took := a.shared.Env.Now().Sub(p.since)
 	a.shared.Metrics.answered(p.request.Key, took, a.client.Listener == image.Inside)
 	if p.gather != nil {
 		p.gather.CountLatency(took)
 	}
-	a.queued += l.bytes
-	if silent := a.slots.fill(number, r); silent {
+	if silent := a.pipeline.fill(number, kmsg.Key(p.request.Key), &r); silent {
 		<-a.credits
 	}
 }
 
 // onChildFailed answers in the place of a child that has panicked or hung.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	if a.fetcher.Equal(m.Who) {
-		a.fetcher = kit.Address{}
+	if a.children.fetcher.Equal(m.Who) {
+		a.children.fetcher = kit.Address{}
 	}
-	if a.shareFetcher.Equal(m.Who) {
-		a.shareFetcher, a.injection.shareSessions = kit.Address{}, nil
+	if a.children.shareFetcher.Equal(m.Who) {
+		a.children.shareFetcher, a.injection.shareSessions = kit.Address{}, nil
 	}
-	for _, number := range a.slots.of(m.Who) {
-		a.answerForChild(c, number)
+	for number := a.pipeline.slots.first; number < a.pipeline.slots.next; number++ {
+		if p := a.pipeline.slots.get(number); p != nil && p.child.Equal(m.Who) {
+			a.answerForChild(c, number)
+		}
 	}
 }
 
 // answerForChild makes the client retry a request that its actor will not answer, if it is still open.
 func (a *Actor) answerForChild(c *kit.Context, number uint64) {
-	p := a.slots.get(number)
+	p := a.pipeline.slots.get(number)
 	if p == nil {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -16,23 +17,37 @@ var (
 	errKilled       = errors.New("an administrator has closed the connection")
 )
 
-// checkCredential closes the connection if its credential was revoked or has expired. Otherwise it schedules
-// another check for the time of the expiry.
-func (a *Actor) checkCredential(c *kit.Context) {
-	if a.validity == nil || a.phase == closed || !a.shared.Env.Access().DisconnectRevoked {
-		return
+// credential is the state of a client's authentication.
+//
+// Invariant: expiry is the only timer that sends CheckCredential.
+type credential struct {
+	validity login.Validity // of the SASL credential; nil without one
+	expiry   kit.Timer      // of the client's token
+	refusal  kit.Timer      // delays a failed authentication; see respondSASL
+	renewed  bool           // A child was spawned before the latest authentication.
+}
+
+// check returns why the credential is no longer valid. Otherwise it schedules another check for its expiry.
+func (r *credential) check(c *kit.Context) error {
+	if r.expiry != nil {
+		r.expiry.Stop()
 	}
-	if a.expiry != nil {
-		a.expiry.Stop()
-	}
-	switch expires, revoked := a.validity(); {
-	case revoked != nil:
-		a.disconnect(c, endedRevoked, revoked)
-	case expires.IsZero():
+	switch expires, revoked := r.validity(); {
+	case revoked != nil, expires.IsZero():
+		return revoked
 	case expires.After(c.Now()):
-		a.expiry = c.After(expires.Sub(c.Now()), CheckCredential{})
-	default:
-		a.disconnect(c, endedRevoked, errTokenExpired)
+		r.expiry = c.After(expires.Sub(c.Now()), CheckCredential{})
+		return nil
+	}
+	return errTokenExpired
+}
+
+// checkCredential closes the connection if its credential was revoked or has expired.
+func (a *Actor) checkCredential(c *kit.Context) {
+	if a.credential.validity != nil && a.phase != closed && a.shared.Env.Access().DisconnectRevoked {
+		if err := a.credential.check(c); err != nil {
+			a.disconnect(c, endedRevoked, err)
+		}
 	}
 }
 

@@ -27,9 +27,9 @@ func (a *Actor) onAuthenticated(c *kit.Context, m authenticated) {
 	if m.who.Principal != request.Anonymous || m.mechanism != sslMechanism {
 		a.shared.Env.Record(a.client, audit.LoggedIn, m.mechanism, protocol.None)
 	}
-	a.reauthenticated = a.spawned > 0
-	a.tellFetchers(fetch.Reauthenticated{Client: a.client})
-	a.validity = m.validity
+	a.credential.renewed = a.children.spawned > 0
+	a.children.tellFetchers(fetch.Reauthenticated{Client: a.client})
+	a.credential.validity = m.validity
 	a.checkCredential(c)
 }
 
@@ -48,18 +48,18 @@ func (a *Actor) respondSASL(c *kit.Context, m received) {
 	}
 	m.cost.release()
 	a.logAuthFailure(c, m.sasl.mechanism, m.sasl.refusal)
-	a.refusal = c.After(max(failedAuthDelay-m.sasl.took, 0), authFailed{slot: number, sasl: m.sasl})
+	a.credential.refusal = c.After(max(failedAuthDelay-m.sasl.took, 0), authFailed{slot: number, sasl: m.sasl})
 }
 
 // onAuthFailed sends the delayed error response, if there is one, and closes the connection.
 func (a *Actor) onAuthFailed(c *kit.Context, m authFailed) {
 	switch {
-	case a.slots.get(m.slot) == nil: // the connection has closed
+	case a.pipeline.slots.get(m.slot) == nil: // the connection has closed
 	case m.sasl.answer == nil:
 		a.close(c, endedLogin, nil)
 	default:
 		a.fill(m.slot, reply{Frame: fetch.Frame{Bytes: m.sasl.answer}})
-		a.closeReason = endedLogin
+		a.closing.reason = endedLogin
 		a.drain(c, a.settings.HalfCloseTimeout)
 	}
 }
@@ -68,8 +68,7 @@ func (a *Actor) onAuthFailed(c *kit.Context, m authFailed) {
 // secrets. mechanism is empty if no exchange had begun.
 func (a *Actor) logAuthFailure(c *kit.Context, mechanism string, refusal error) {
 	claimed := a.client
-	known, is := errors.AsType[*login.Error](refusal)
-	if is {
+	if known, is := errors.AsType[*login.Error](refusal); is {
 		refusal = errors.New(known.Cause)
 		if claimed.Principal = ""; known.User != "" {
 			claimed.Principal = "User:" + known.User

@@ -81,17 +81,6 @@ func (s *slots) get(number uint64) *pending {
 	return &s.at(number).pending
 }
 
-// of returns the numbers of the open slots that a child is to fill.
-func (s *slots) of(child kit.Address) []uint64 {
-	var numbers []uint64
-	for number := s.first; number < s.next; number++ {
-		if one := s.at(number); one.state == slotOpen && one.pending.child.Equal(child) {
-			numbers = append(numbers, number)
-		}
-	}
-	return numbers
-}
-
 // fill puts the reply into an open slot. It reports whether the slot is silent: then it is gone, and the
 // reply with it.
 func (s *slots) fill(number uint64, r reply) (silent bool) {
@@ -124,15 +113,6 @@ func (s *slots) take() (r reply, ok bool) {
 		return r, true
 	}
 	return reply{}, false
-}
-
-// each calls f for every slot that was not taken, oldest first.
-func (s *slots) each(f func(*slot)) {
-	for number := s.first; number < s.next; number++ {
-		if one := s.at(number); one.state != slotGone {
-			f(one)
-		}
-	}
 }
 
 // trim forgets the oldest slots that are gone.

@@ -256,14 +256,7 @@ func (t *throttle) process(clientID string) {
 	}
 }
 
-// metered wraps the spec of a child, so that its handling time is measured while any request_percentage
-// quota is set.
-func (t *throttle) metered(spec kit.Spec) kit.Spec {
-	made := spec.New
-	spec.New = func() kit.Actor { return meteredActor{made(), t} }
-	return spec
-}
-
+// meteredActor measures the handling time of an actor while any request_percentage quota is set.
 type meteredActor struct {
 	kit.Actor
 	throttle *throttle
