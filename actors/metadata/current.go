@@ -126,10 +126,7 @@ func (c *Current) WaitReason() string {
 func (c *Current) publish(next *image.Image) {
 	for {
 		old := c.image.Load()
-		if old.Version() >= next.Version() {
-			return
-		}
-		if c.image.CompareAndSwap(old, next) {
+		if old.Version() >= next.Version() || c.image.CompareAndSwap(old, next) {
 			return
 		}
 	}

@@ -84,10 +84,9 @@ func (q quorumCaller) answer(quorum *metadatapb.Quorum, i *image.Image, err erro
 func (q quorumCaller) relay(m link.Returned, i *image.Image) {
 	outcome, err := forwardMethod.Result(m)
 	if err != nil || outcome.GetCode() != int32(protocol.None) || outcome.GetQuorum() == nil {
-		q.answer(nil, i, errNotController)
-		return
+		err = errNotController
 	}
-	q.answer(outcome.GetQuorum(), i, nil)
+	q.answer(outcome.GetQuorum(), i, err)
 }
 
 // describe queries the local Raft group if it leads, and otherwise the controller. A request from another

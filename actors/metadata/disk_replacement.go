@@ -26,8 +26,7 @@ func (a *Actor) maybeCheckDisk(c *kit.Context, change *proposal) bool {
 		!a.image.Reads(diskCheckFormat) {
 		return false
 	}
-	known := a.image.Broker(r.ID)
-	if known == nil || known.Directory == r.Directory {
+	if known := a.image.Broker(r.ID); known == nil || known.Directory == r.Directory {
 		return false
 	}
 	change.checksDisk = true

@@ -133,11 +133,9 @@ func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 	if m.Err == nil || m.Status != nil {
 		a.phase = running
 	}
-	switch {
-	case m.Err == nil:
-	case errors.Is(m.Err, raftactor.ErrExists):
+	if errors.Is(m.Err, raftactor.ErrExists) {
 		a.options.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
-	default:
+	} else if m.Err != nil {
 		c.Log().Error().Err(m.Err).Msg("cannot start the metadata log")
 	}
 }

@@ -105,13 +105,7 @@ func (m *Machine) Lead(uint64) applier.Preparer {
 // Capture implements applier.Machine. The image never changes, so holding it is all there is to do now.
 func (m *Machine) Capture() (func() ([]byte, error), error) {
 	captured, index, files := m.image, m.index, m.snapshots()
-	return func() ([]byte, error) {
-		c, err := files.write(index, captured)
-		if err != nil {
-			return nil, err
-		}
-		return c.encode(), nil
-	}, nil
+	return func() ([]byte, error) { return WriteStoredImage(files.fs, files.dir, index, captured) }, nil
 }
 
 // Checkpointed implements applier.Machine: older snapshots are not needed any more. A file that cannot be

@@ -1,6 +1,8 @@
 package metadata
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -46,12 +48,7 @@ func (r removals) waits(token uint64) bool {
 }
 
 func (r removals) has(replica image.ReplicaID) bool {
-	for _, broker := range r {
-		if broker == replica.Broker() {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(slices.Collect(maps.Values(r)), replica.Broker())
 }
 
 // missingFor is how long the remaining voters may lack a quorum before the removal of a broker is rejected.
@@ -69,8 +66,7 @@ func (l *logMembers) checkVoteNeeded(i *image.Image, change *proposal, now time.
 	case now.Sub(change.neededSince) >= missingFor:
 		return protocol.Errorf(protocol.BrokerNotAvailable, "Broker %d cannot leave yet: without it the "+
 			"cluster could change nothing, since %s away: start what is missing with its disk, or take it "+
-			"out first.",
-			l.removals[change.token], nodePhrase(away, "is", "are"))
+			"out first.", l.removals[change.token], nodePhrase(away, "is", "are"))
 	}
 	return nil
 }
