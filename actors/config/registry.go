@@ -32,7 +32,7 @@ type RegistryTLS struct {
 	Key     string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of registry.tls.cert, unless that file contains it"`
 	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign client certificates for the schema registry"`
 	Clients string `toml:"clients" scope:"cluster" default:"none" help:"none, requested or required: whether clients of the schema registry need a certificate"`
-	Names   string `toml:"names" scope:"cluster" property:"ssl.principal.mapping.rules" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
+	Names   string `toml:"names" scope:"cluster" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
 
 	Password    string `toml:"password" scope:"node" is:"secret" help:"password of the key store in registry.tls.cert, or of an encrypted key"`
 	KeyPassword string `toml:"key_password" scope:"node" is:"secret" help:"password of the key in a JKS store, if it is not registry.tls.password"`

@@ -26,6 +26,7 @@ func TestStoresAndTheirPasswordsAreApplied(t *testing.T) {
 		{confluentTLS + credentials + credentialFiles + "KAFKA_SSL_KEYSTORE_TYPE=PEM", `["" "hush'2" ""]`},
 		{confluentTLS + credentials + "KAFKA_SSL_KEYSTORE_TYPE=PEM", `["" "" ""]`},
 		{confluentTLS + "KAFKA_CFG_NUM_PARTITIONS=3", `clients = "none"`},
+		{confluentTLS + credentials + credentialFiles + mutual + "KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:^CN=(.*)$/$1/", `names = "RULE:^CN=(.*)$/$1/"`},
 		{bitnamiTLS, `["hush" "hush" "hush"]`},
 		{bitnamiTLS + confluentTLS + "KAFKA_ADVERTISED_LISTENERS=", `clients = "required"`},
 		{bitnamiTLS + "KAFKA_CFG_SSL_KEYSTORE_LOCATION=" + bitnamiConfigDir + "a|/bitnami/kafka/config/a=", `cert = "/bitnami/kafka/config/a"`},
