@@ -358,7 +358,8 @@ func (a *Actor) onElectionOver(c *kit.Context) {
 }
 
 // serve opens the Kafka listeners and announces Ready. Ready includes the address of the HTTP listener, so
-// serve first waits for that listener. If it cannot be opened, the node does not start.
+// serve first waits for that listener. If it cannot be opened, the node does not start. The caller
+// checks that the phase is electing or binding.
 func (a *Actor) serve(c *kit.Context) {
 	a.phase = binding
 	if a.node.options.Config.Bind.Metrics != config.Off && a.node.http == nil {

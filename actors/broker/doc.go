@@ -84,7 +84,8 @@
 // # Parts
 //
 // Actor decides when a child runs, and alone changes the phase. resources has what the children share, and
-// makes their specs. No part of either refers to its owner, and many read the cluster through clusterView.
+// makes their specs. No part refers to its owner, except through the specs in children. Many read the cluster
+// through clusterView.
 //
 //	of Actor       startup (readiness.go), topicCreation (declared_topics.go), children (supervision.go),
 //	               attempts (start_attempts.go), callers, clientActors, controlledShutdown,

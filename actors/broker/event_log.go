@@ -50,8 +50,10 @@ func (n *nodeEvents) onPublished(published any) {
 
 // recordEnd records that the node stops. err is nil if it was told to.
 func (n *nodeEvents) recordEnd(err error) {
+	if n.process == nil || n.process.IsStopping.Load() && err == nil {
+		return
+	}
 	switch node := n.recorder.Node; {
-	case n.process == nil || n.process.IsStopping.Load() && err == nil:
 	case err == nil:
 		n.process.IsStopping.Store(true)
 		n.recorder.Record(events.OfNode(events.NodeStops, node, "stops in order").Because("it was told to"))

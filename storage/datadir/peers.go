@@ -35,16 +35,16 @@ type peer struct {
 // rises. Any goroutine may use it.
 type peerTable struct {
 	dir     *folder
-	flushMu progress.Mutex   // held while the file is written; comes before mu
-	mu      sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
+	flushMu progress.Mutex   // held while the file is written; comes before peersMu
+	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
 	byNode  map[int32][]peer // the latest first; a slice is never changed
 	dirty   bool             // some of that is not on the disk yet
 }
 
 // Seen returns what this node remembers of the directory of another one.
 func (t *peerTable) Seen(node int32, directory string) Mark {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.peersMu.Lock()
+	defer t.peersMu.Unlock()
 	if i := find(t.byNode[node], directory); i >= 0 {
 		return t.byNode[node][i].mark
 	}
@@ -53,8 +53,8 @@ func (t *peerTable) Seen(node int32, directory string) Mark {
 
 // AllSeen returns what Seen does for all directories of other nodes, by directory id. It is never nil.
 func (t *peerTable) AllSeen() map[string]Mark {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.peersMu.Lock()
+	defer t.peersMu.Unlock()
 	marks := make(map[string]Mark)
 	for _, directories := range t.byNode {
 		for _, seen := range directories {
@@ -78,8 +78,8 @@ func (t *peerTable) Note(node int32, directory string, m Mark) {
 
 // remember returns whether the progress is a start that was not known.
 func (t *peerTable) remember(node int32, directory string, m Mark) (started bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.peersMu.Lock()
+	defer t.peersMu.Unlock()
 	all, known := t.byNode[node]
 	if m.Starts == 0 || !known && len(t.byNode) >= maxPeers || strings.ContainsAny(directory, ",=\r\n ") {
 		return false
@@ -116,14 +116,14 @@ func evictionIndex(all []peer) int {
 func (t *peerTable) FlushPeers() {
 	t.flushMu.Lock()
 	defer t.flushMu.Unlock()
-	t.mu.Lock()
+	t.peersMu.Lock()
 	peers, dirty := maps.Clone(t.byNode), t.dirty
 	t.dirty = false
-	t.mu.Unlock()
+	t.peersMu.Unlock()
 	if dirty && t.dir.writeProperties(peersName, encodePeers(peers)) != nil {
-		t.mu.Lock()
+		t.peersMu.Lock()
 		t.dirty = true
-		t.mu.Unlock()
+		t.peersMu.Unlock()
 	}
 }
 

@@ -125,9 +125,9 @@ func isWholeSlot(slot []byte) bool {
 func (t *peerTable) scrubPeers(disk *scrubio.Disk) {
 	t.flushMu.Lock()
 	defer t.flushMu.Unlock()
-	t.mu.Lock()
+	t.peersMu.Lock()
 	peers, dirty := maps.Clone(t.byNode), t.dirty
-	t.mu.Unlock()
+	t.peersMu.Unlock()
 	if !dirty && len(peers) > 0 {
 		t.dir.ensureProperties(disk, encodePeers(peers), peersName)
 	}

@@ -15,7 +15,7 @@ type spare struct {
 	size   int64 // bytes allocated
 }
 
-// sparePool has the spare files, and the size that new ones get. It knows nothing of the files in use. After
+// sparePool has the spare files, and the size that new ones get. It keeps no file that is in use. After
 // secureAll the size of each spare is really allocated, so the first one is the best for the next file.
 type sparePool struct {
 	dir       *directory

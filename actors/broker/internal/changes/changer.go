@@ -70,6 +70,9 @@ func (c *Changer) Change(ctx context.Context, change admin.Change) error {
 			})
 		return errors.Join(err, accepted.Err)
 	}
+	if action.Request == nil {
+		return fmt.Errorf("unknown kind of change %T", change)
+	}
 	return c.submit(ctx, action.Request)
 }
 
