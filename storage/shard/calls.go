@@ -21,6 +21,8 @@ const (
 	closing
 )
 
+// weight is how many times as long as a write to the WAL a call may take before its disk counts as stalled.
+// With the default of 1.5 s for that write, a write may take 7.5 s and any other call 3 s.
 func (k kind) weight() time.Duration {
 	if k == writing {
 		return 5
