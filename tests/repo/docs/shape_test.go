@@ -9,24 +9,31 @@ import (
 
 const upgrading = "docs/operate/upgrading.md"
 
-// The guides and the first page stay short enough to be read to their end.
+// generatedPart matches a part of a page that a test writes from the code. Such parts do not nest.
+var generatedPart = regexp.MustCompile(`(?s)<!-- [a-z-]+ -->.*?<!-- /[a-z-]+ -->`)
+
+// The guides and the first page stay short enough to be read to their end. In the reference, only the written
+// part counts, because the generated tables grow with the product.
 func TestTheManualIsShort(t *testing.T) {
 	for _, limit := range []struct {
 		paths string
 		words int
 	}{
 		{`^docs/(start|use|operate)/`, 25_000}, {`^docs/internals/performance\.md$`, 1500},
-		{`^README\.md$`, 700}, {`^CHANGELOG\.md$`, 1000},
+		{`^README\.md$`, 700}, {`^CHANGELOG\.md$`, 1000}, {`^docs/reference/`, 35_500},
 	} {
 		words, paths := 0, regexp.MustCompile(limit.paths)
 		for _, d := range documents(t) {
+			if strings.HasPrefix(d.path, "docs/reference/") {
+				d.text = generatedPart.ReplaceAllString(d.text, "")
+			}
 			if paths.MatchString(d.path) {
 				words += len(strings.Fields(d.text))
 			}
 		}
 		if words == 0 || words > limit.words {
-			t.Errorf("%s has %d words, want %d at most: move what is for look-up to docs/reference",
-				limit.paths, words, limit.words)
+			t.Errorf("%s has %d words, want %d at most: cut repetition, and move what is for look-up to "+
+				"docs/reference and reasons to the code", limit.paths, words, limit.words)
 		}
 	}
 }
