@@ -262,18 +262,20 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		open = u.repair.unreadable.Substitute
 	}
 	spec := group.Spec(group.Config{
-		Group: u.spec.Group, Name: u.spec.Name, Replica: u.spec.Replica, Voters: u.spec.Voters,
-		Incarnation: u.incarnation, Open: open, Rebuild: u.opened.Load(), Events: u.spec.Events,
-		Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt, Refuses: u.spec.Refuses,
-		WAL: storage.WAL, Janitor: storage.Janitor, Links: h.links(), Status: u.status,
-		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
-		Admission: c.Self(), Tails: h.tails, OnProbation: h.config.Lost.onProbation,
-		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.gradeFor(u.spec.Group),
-		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
-		NeedsRepair: h.config.Lost.needsRepair,
-		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(u.spec.Group),
-		Skip:        h.config.Skip, ReportSkip: h.config.ReportSkip, Clock: &h.clock,
-		DefersLoss: u.spec.DefersLoss, SkipsAfter: u.spec.SkipsAfter, Adoptable: u.spec.Adoptable,
+		CoreConfig: group.CoreConfig{
+			Group: u.spec.Group, Replica: u.spec.Replica, Incarnation: u.incarnation,
+			NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, InMaintenance: h.config.InMaintenance,
+			Grade: h.gradeFor(u.spec.Group), OnProbation: h.config.Lost.onProbation,
+			NeedsRepair: h.config.Lost.needsRepair, Successors: &h.successors, Tails: h.tails,
+			Prompt: u.spec.Prompt, Refuses: u.spec.Refuses, Unreadable: u.repair.unreadable != nil,
+			Skip: h.config.Skip, ReportSkip: h.config.ReportSkip, DefersLoss: u.spec.DefersLoss,
+		},
+		Name: u.spec.Name, Voters: u.spec.Voters, Former: u.spec.Former, Term: u.spec.Term,
+		Open: open, Rebuild: u.opened.Load(), AnySource: u.spec.AnySource, Events: u.spec.Events,
+		WAL: storage.WAL, Janitor: storage.Janitor, Links: h.links(), Status: u.status, Clock: &h.clock,
+		Fetch: h.fetch(), Pull: h.pull(), Admission: c.Self(),
+		Salvaged:   h.config.Salvaged != nil && h.config.Salvaged(u.spec.Group),
+		SkipsAfter: u.spec.SkipsAfter, Adoptable: u.spec.Adoptable,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

@@ -438,11 +438,13 @@ func (h *fakeHost) begin(c *kit.Context, m raftactor.Start) {
 		status.SetWant(group.Want{Preferred: m.Preferred})
 	}
 	h.core = c.Spawn("group-"+m.Name, group.Spec(group.Config{
-		Group: m.Group, Name: m.Name, Replica: m.Replica, Voters: m.Voters, Incarnation: 1, Open: m.Open,
+		CoreConfig: group.CoreConfig{
+			Group: m.Group, Replica: m.Replica, Incarnation: 1, Alive: h.Alive, Tails: group.NewTailBudget(1 << 20),
+			NodeOf: func(replica uint64) int32 { return int32(replica >> 32) },
+		},
+		Name: m.Name, Voters: m.Voters, Open: m.Open,
 		Events: h.events(m.Events), WAL: h.wal, Janitor: h.janitor, Links: kit.AddressFor("links", h.send),
-		Status: status, NodeOf: func(replica uint64) int32 { return int32(replica >> 32) },
-		Alive: h.Alive, Fetch: h.fetch, Admission: c.Self(), Tails: group.NewTailBudget(1 << 20),
-		Clock: &h.clock,
+		Status: status, Fetch: h.fetch, Admission: c.Self(), Clock: &h.clock,
 	}))
 	m.ReplyTo.Tell(raftactor.Started{Group: m.Group, Core: h.core, Token: m.Token, Status: status})
 }

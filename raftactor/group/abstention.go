@@ -270,7 +270,7 @@ func (c *Core) mayHaveLostMember() bool {
 // just left out. A replica that is behind the checkpoint of that voter can take no offer from it.
 func (c *Core) endsWithSkip(end logEnd) bool {
 	const recentTerms = 64
-	return end.term+recentTerms >= c.term && slices.ContainsFunc(c.members.voters, func(id uint64) bool {
+	return end.term+recentTerms >= c.term && slices.ContainsFunc(c.members.Voters, func(id uint64) bool {
 		return c.abstention.shown[id].hasSkipped && c.abstention.shown[id].end == end
 	})
 }
@@ -288,7 +288,7 @@ func (c *Core) isInOpenEndedQuorum() bool {
 	}
 	// The lost entries may have promoted the learners, which show nothing.
 	latest := state.Memberships[len(state.Memberships)-1]
-	promoted := Membership{Voters: slices.Concat(latest.Voters, latest.only(latest.Learners, false))}
+	promoted := Membership{Voters: slices.Concat(latest.Voters, latest.conf().GetLearners())}
 	return hasQuorumOf(append(state.Memberships, promoted), func(id uint64) bool {
 		shown := c.abstention.shown[id]
 		return id == c.replica || shown.openEnded || !shown.known && slices.Contains(latest.Learners, id)
@@ -311,7 +311,7 @@ func (c *Core) allVotersShow(holds func(id uint64, log shownLog) bool) bool {
 	if err != nil || len(state.Memberships) == 0 {
 		return false
 	}
-	latest := state.Memberships[len(state.Memberships)-1].members()
+	latest := state.Memberships[len(state.Memberships)-1]
 	return !slices.ContainsFunc(slices.Concat(c.members.allVoters(), latest.allVoters()), func(id uint64) bool {
 		return id != c.replica && !holds(id, c.abstention.shown[id])
 	})

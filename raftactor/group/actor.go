@@ -12,7 +12,6 @@ import (
 	"github.com/chronik-go/chronik/internal/countdown"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/catchup"
-	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -20,53 +19,34 @@ import (
 
 // Config configures the actor of one replica.
 type Config struct {
-	Group   wal.GroupID
-	Name    string
-	Replica uint64
-	Voters  []uint64 // initial voters; used only if the WAL has no state for the group
+	CoreConfig // The actor sets Log and Want.
+	Name       string
+	Voters     []uint64 // initial voters; used only if the WAL has no state for the group
 	// Former are the groups that this one replaces after a quorum loss, newest first; see
 	// recovery_adopt_log.go. Their replicas on this node must have been stopped. Term is higher than all of
 	// their terms, and 0 for a group that replaces none.
-	Former      []wal.GroupID
-	Term        uint64
-	Incarnation uint32 // of the host, different for each actor that it starts; not 0
-	Open        applier.Open
-	Rebuild     bool        // this process has had the machine open before
-	Unreadable  bool        // see CoreConfig
-	AnySource   bool        // the machine takes snapshots from followers too
-	Prompt      bool        // see CoreConfig
-	Refuses     Refuses     // see CoreConfig
-	Events      kit.Address // gets LeaderChanged
-	WAL         kit.Address
-	Janitor     kit.Address
-	Links       kit.Address // gets Send; zero: there are no peers
-	Status      *Status
-	Clock       *Clock // the parent drives it, and gets Awake
-	Salvaged    bool   // the WAL may have lost all state of this group; see abstention.go
-	Skip        Skip   // see CoreConfig
-	DefersLoss  bool   // see CoreConfig
+	Former    []wal.GroupID
+	Term      uint64
+	Open      applier.Open
+	Rebuild   bool        // this process has had the machine open before
+	AnySource bool        // the machine takes snapshots from followers too
+	Events    kit.Address // gets LeaderChanged
+	WAL       kit.Address
+	Janitor   kit.Address
+	Links     kit.Address // gets Send; zero: there are no peers
+	Status    *Status
+	Clock     *Clock // the parent drives it, and gets Awake
+	Salvaged  bool   // the WAL may have lost all state of this group; see abstention.go
 	// SkipsAfter says how many entries of Skip the first initial voter appends to the log that it adopts, by
 	// the term of its last entry. nil stands for none.
 	SkipsAfter func(term uint64) int
 	// Adoptable returns what an initial voter adopts of the log of a former group, or nil for all of it. It
 	// must not block, and is asked again until it is ready. It may be nil.
 	Adoptable func(former wal.State) (_ *wal.State, ready bool)
-	// ReportSkip is that of CoreConfig.
-	ReportSkip ReportSkip
 
-	NodeOf    func(replica uint64) int32
-	Alive     func(node int32) bool
-	Leaving   func(node int32) bool
 	Fetch     catchup.Open // nil: there are no other nodes
 	Pull      catchup.Pull // instead of Fetch, if it is not nil
 	Admission kit.Address  // admission queue for snapshot transfers
-	Tails     *TailBudget
-	// InMaintenance and Successors guide leadership transfers; see CoreConfig.
-	InMaintenance func(node int32) bool
-	Successors    *RoundRobin
-	Grade         func(node int32) health.Grade                // see CoreConfig
-	NeedsRepair   func(group wal.GroupID, replica uint64) bool // see CoreConfig
-	OnProbation   func(group wal.GroupID, replica uint64) bool // see CoreConfig
 }
 
 // Actor drives a Core.
@@ -276,7 +256,7 @@ func (a *Actor) loaded(c *kit.Context, m walactor.Loaded) {
 	case !ofIncarnation(m.Token, a.config.Incarnation):
 	case own && m.Found && ofAnotherKind(m.State, a.config.Replica): // even if the state is unreadable
 		a.discard(c)
-	case m.Err != nil && (own || !isWitnessState(m.State)):
+	case m.Err != nil && (own || !WasWitness(m.State)):
 		panic(a.loadError(m))
 	case !own:
 		a.adoptLog(c, m)
@@ -305,10 +285,12 @@ func (a *Actor) loadError(m walactor.Loaded) error {
 // discard removes a state that this replica cannot use from the write-ahead log, and loads again.
 func (a *Actor) discard(c *kit.Context) {
 	a.discarding = true
-	a.config.WAL.Tell(walactor.Append{
-		Update:  wal.Update{Group: a.config.Group, Remove: true},
-		ReplyTo: c.Self(), Token: token(a.config.Incarnation, 0),
-	})
+	a.tellWAL(c, wal.Update{Group: a.config.Group, Remove: true})
+}
+
+// tellWAL sends the write-ahead log an update that does not come from the core.
+func (a *Actor) tellWAL(c *kit.Context, u wal.Update) {
+	a.config.WAL.Tell(walactor.Append{Update: u, ReplyTo: c.Self(), Token: token(a.config.Incarnation, 0)})
 }
 
 // initialize writes the first state of a group, or first loads a former group whose log it may adopt. The
@@ -339,7 +321,7 @@ func (a *Actor) write(c *kit.Context, first wal.Update) {
 		}
 	}
 	a.bootstrap = &first
-	a.config.WAL.Tell(walactor.Append{Update: first, ReplyTo: c.Self(), Token: token(a.config.Incarnation, 0)})
+	a.tellWAL(c, first)
 }
 
 func (a *Actor) appended(c *kit.Context, m walactor.Appended) {
@@ -365,15 +347,9 @@ func (a *Actor) appended(c *kit.Context, m walactor.Appended) {
 // while raft is already running.
 func (a *Actor) start(c *kit.Context, state wal.State) {
 	a.forgetFormer(c)
-	log := &raftLogger{c.Log(), a.config.Name}
-	core, err := NewCore(CoreConfig{
-		Group: a.config.Group, Replica: a.config.Replica, Incarnation: a.config.Incarnation, Log: log,
-		NodeOf: a.config.NodeOf, Alive: a.config.Alive, Leaving: a.config.Leaving,
-		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
-		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
-		OnProbation: a.config.OnProbation, NeedsRepair: a.config.NeedsRepair, Unreadable: a.config.Unreadable,
-		Skip: a.config.Skip, ReportSkip: a.config.ReportSkip, DefersLoss: a.config.DefersLoss,
-	}, state)
+	config := a.config.CoreConfig
+	config.Log, config.Want = &raftLogger{c.Log(), a.config.Name}, a.config.Status.Want()
+	core, err := NewCore(config, state)
 	if err != nil {
 		panic(err)
 	}

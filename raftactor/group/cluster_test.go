@@ -498,7 +498,7 @@ func (c *cluster) settled() bool {
 		if r.core.preparer != nil {
 			ready++
 			want := slices.Sorted(slices.Values(c.want.Voters))
-			if !slices.Equal(r.core.members.voters, want) || r.core.members.joint() || len(r.core.members.learners) > 0 {
+			if !slices.Equal(r.core.members.Voters, want) || r.core.members.joint() || len(r.core.members.Learners) > 0 {
 				return false
 			}
 		}

@@ -45,7 +45,7 @@ func Committed(s wal.State, replica, limit uint64) (wal.Checkpoint, error) {
 func Proposals(s wal.State, index uint64) (through, rest []applier.Entry) {
 	for _, e := range s.Entries {
 		switch one := (applier.Entry{Term: e.Term, Index: e.Index, Data: e.Data}); {
-		case raftpb.EntryType(e.Type) != raftpb.EntryNormal, len(e.Data) == 0, isWitnessState(s):
+		case raftpb.EntryType(e.Type) != raftpb.EntryNormal, len(e.Data) == 0, WasWitness(s):
 		case e.Index <= index:
 			through = append(through, one)
 		default:

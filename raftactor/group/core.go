@@ -16,7 +16,8 @@ import (
 type CoreConfig struct {
 	Group   wal.GroupID
 	Replica uint64
-	// Incarnation distinguishes responses to this core from responses to its predecessors; see token.
+	// Incarnation distinguishes responses to this core from responses to its predecessors; see token. It is
+	// not 0.
 	Incarnation uint32
 	Log         raft.Logger
 	// NodeOf returns the node that hosts a replica, and Alive reports whether that node is reachable. By
@@ -104,7 +105,7 @@ type Core struct {
 	dirty   bool
 
 	// The members of the group, and the nodes that hold them.
-	members          members
+	members          Membership
 	nodeOf           func(replica uint64) int32
 	alive            func(node int32) bool
 	leaving          func(node int32) bool
@@ -194,7 +195,7 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 	}
 	c := &Core{
 		group: config.Group, replica: config.Replica, incarnation: config.Incarnation, tail: t,
-		term: hard.Term, members: membersOf(t.InitialConf()), last: t.Last(),
+		term: hard.Term, members: membershipOf(state.Checkpoint.Index, t.InitialConf()), last: t.Last(),
 		nodeOf: config.NodeOf, alive: config.Alive,
 		leaving: config.Leaving, inMaintenance: config.InMaintenance, successors: config.Successors,
 		handed: state.Checkpoint.Index, applied: state.Checkpoint.Index, hard: hard, written: state.Hard,

@@ -46,7 +46,7 @@ func (c *Core) tickHealth() {
 	if c.health.retryIn > 0 {
 		c.health.retryIn--
 	} else if c.healthierReplica() != 0 && !c.transferring() {
-		if to := c.transferTarget(c.members.voters, c.isHealthier); to != 0 {
+		if to := c.transferTarget(c.members.Voters, c.isHealthier); to != 0 {
 			c.health.retryIn = healthRetryTicks
 			c.beginTransfer(to, nil)
 		}
@@ -60,8 +60,8 @@ func (c *Core) healthierReplica() uint64 {
 		return 0
 	}
 	works := func(id uint64) bool { return c.reachable(id) && c.gradeOf(id) < health.Impaired }
-	if at := slices.IndexFunc(c.members.voters, c.isHealthier); at >= 0 && c.members.quorum(works) {
-		return c.members.voters[at]
+	if at := slices.IndexFunc(c.members.Voters, c.isHealthier); at >= 0 && c.members.quorum(works) {
+		return c.members.Voters[at]
 	}
 	return 0
 }
@@ -82,7 +82,7 @@ func (c *Core) healthiest(replicas []uint64) []uint64 {
 
 // stalledMembers returns the other voters on stalled nodes, if the group has a quorum without them.
 func (c *Core) stalledMembers() (stalled []uint64) {
-	for _, id := range c.members.voters {
+	for _, id := range c.members.Voters {
 		if id != c.replica && c.gradeOf(id) == health.Stalled {
 			stalled = append(stalled, id)
 		}

@@ -217,7 +217,7 @@ func (c *Core) tickHoles() {
 // skipLoss appends the entry that passes over the lost ones.
 func (c *Core) skipLoss(r *remnant) {
 	// All voters have reached this replica's term, so every future leader has a later one than the entry.
-	end := logEnd{c.term - 1 - uint64(max(0, slices.Index(c.members.voters, c.replica))), c.last + 1}
+	end := logEnd{c.term - 1 - uint64(max(0, slices.Index(c.members.Voters, c.replica))), c.last + 1}
 	if end.term <= c.end().term { // A leader or an earlier skip has used up the terms that were left out.
 		c.enterTerm(c.term + forgottenTerms)
 		return

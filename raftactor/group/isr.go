@@ -83,7 +83,7 @@ func (c *Core) updateISR() {
 }
 
 // noteBehind records since when each member has been out of the ISR.
-func (s *isr) noteBehind(m *members, now uint64) {
+func (s *isr) noteBehind(m *Membership, now uint64) {
 	all := WithoutWitnesses(m.all())
 	if len(s.ids) >= len(all) {
 		s.since = nil
@@ -131,7 +131,7 @@ func (c *Core) awaitResponse(replica uint64, up bool) {
 // not responded.
 func (c *Core) awaitsResponse() bool {
 	return slices.ContainsFunc(c.isr.silent, func(id uint64) bool {
-		return c.reachable(id) && (c.members.votes(id) || slices.Contains(c.members.learners, id))
+		return c.reachable(id) && (c.members.votes(id) || slices.Contains(c.members.Learners, id))
 	})
 }
 
@@ -176,7 +176,7 @@ func (c *Core) announceMembers() {
 	}
 	c.isr.announced, c.isr.changing = true, changing
 	c.effects().Members = append(c.effects().Members, MembersChanged{
-		Group: c.group, Term: c.term, Voters: c.members.voters, Learners: c.members.learners,
+		Group: c.group, Term: c.term, Voters: c.members.Voters, Learners: c.members.Learners,
 		InSync: c.isr.ids, Changing: changing, Epoch: c.want.Epoch,
 	})
 }

@@ -36,12 +36,12 @@ func (c *Core) transferring() bool { return c.transfer.to != 0 }
 func (c *Core) Transfer(m Transfer) {
 	to := m.To
 	if to == 0 {
-		to = c.transferTarget(c.members.voters, c.active)
+		to = c.transferTarget(c.members.Voters, c.active)
 	}
 	switch {
 	case !c.leading:
 		c.answerTransfer(transferCaller{m.ReplyTo, m.Token}, ErrNotLeader{Leader: c.leader, Term: c.term})
-	case to == c.replica || !slices.Contains(c.members.voters, to) || !c.active(to) || !c.isr.has(to):
+	case to == c.replica || !slices.Contains(c.members.Voters, to) || !c.active(to) || !c.isr.has(to):
 		c.answerTransfer(transferCaller{m.ReplyTo, m.Token}, ErrNoTransfer)
 	default:
 		c.beginTransfer(to, &transferCaller{m.ReplyTo, m.Token})
@@ -61,7 +61,7 @@ func (c *Core) Resign() {
 // be.
 func (c *Core) maybeHandOver() {
 	if c.election.shuttingDown && c.leading && !c.transferring() {
-		c.beginTransfer(c.successor(c.members.voters), nil)
+		c.beginTransfer(c.successor(c.members.Voters), nil)
 	}
 }
 

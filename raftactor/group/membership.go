@@ -8,29 +8,32 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// members is a Raft configuration, as sorted replica ids. outgoing are the old voters during joint consensus
-// (Raft thesis, section 4.3).
-type members struct {
-	voters, outgoing, learners []uint64
+// Membership is the Raft configuration that applies from Index on, as sorted replica ids. Outgoing are the
+// old voters during joint consensus (Raft thesis, section 4.3).
+type Membership struct {
+	Index                      uint64
+	Voters, Outgoing, Learners []uint64
 }
 
-func membersOf(conf *raftpb.ConfState) members {
-	sorted := func(ids ...[]uint64) []uint64 {
-		all := slices.Concat(ids...)
-		slices.Sort(all)
-		return slices.Clip(slices.Compact(all))
-	}
-	return members{
-		voters: sorted(conf.GetVoters()), outgoing: sorted(conf.GetVotersOutgoing()),
-		learners: sorted(conf.GetLearners(), conf.GetLearnersNext()),
+func membershipOf(index uint64, conf *raftpb.ConfState) Membership {
+	return Membership{
+		Index: index, Voters: union(conf.GetVoters()), Outgoing: union(conf.GetVotersOutgoing()),
+		Learners: union(conf.GetLearners(), conf.GetLearnersNext()),
 	}
 }
 
-// conf is the inverse of membersOf.
-func (m *members) conf() *raftpb.ConfState {
-	conf := raftpb.EnsureConfState(&raftpb.ConfState{Voters: m.voters, VotersOutgoing: m.outgoing})
-	for _, id := range m.learners {
-		if slices.Contains(m.outgoing, id) { // it votes until the change is over
+// union returns a new, sorted list of the replicas that are in any of the lists.
+func union(lists ...[]uint64) []uint64 {
+	ids := slices.Concat(lists...)
+	slices.Sort(ids)
+	return slices.Clip(slices.Compact(ids))
+}
+
+// conf is the inverse of membershipOf.
+func (m *Membership) conf() *raftpb.ConfState {
+	conf := raftpb.EnsureConfState(&raftpb.ConfState{Voters: m.Voters, VotersOutgoing: m.Outgoing})
+	for _, id := range m.Learners {
+		if slices.Contains(m.Outgoing, id) { // it votes until the change is over
 			conf.LearnersNext = append(conf.LearnersNext, id)
 		} else {
 			conf.Learners = append(conf.Learners, id)
@@ -40,40 +43,34 @@ func (m *members) conf() *raftpb.ConfState {
 }
 
 // alone reports that no other replica has to agree: there is one replica, or none yet.
-func (m *members) alone() bool { return len(m.voters)+len(m.learners) <= 1 && len(m.outgoing) == 0 }
+func (m *Membership) alone() bool { return len(m.Voters)+len(m.Learners) <= 1 && len(m.Outgoing) == 0 }
 
 // peers returns the number of other members; those in both halves of a joint membership may count twice.
-func (m *members) peers() int32 {
-	return int32(max(0, len(m.voters)+len(m.outgoing)+len(m.learners)-1))
+func (m *Membership) peers() int32 {
+	return int32(max(0, len(m.Voters)+len(m.Outgoing)+len(m.Learners)-1))
 }
 
-func (m *members) joint() bool { return len(m.outgoing) > 0 }
+func (m *Membership) joint() bool { return len(m.Outgoing) > 0 }
 
 // votes reports whether a replica has a vote, in either half of a joint membership.
-func (m *members) votes(replica uint64) bool {
-	return slices.Contains(m.voters, replica) || slices.Contains(m.outgoing, replica)
+func (m *Membership) votes(replica uint64) bool {
+	return slices.Contains(m.Voters, replica) || slices.Contains(m.Outgoing, replica)
 }
 
 // allVoters returns the voters, in either half of a joint membership, sorted.
-func (m *members) allVoters() []uint64 {
+func (m *Membership) allVoters() []uint64 {
 	if !m.joint() {
-		return m.voters
+		return m.Voters
 	}
-	ids := slices.Concat(m.voters, m.outgoing)
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return union(m.Voters, m.Outgoing)
 }
 
 // all returns the voters and learners, sorted.
-func (m *members) all() []uint64 {
-	ids := slices.Concat(m.voters, m.outgoing, m.learners)
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
+func (m *Membership) all() []uint64 { return union(m.Voters, m.Outgoing, m.Learners) }
 
 // quorum reports whether the replicas for which has is true are a majority of the voters, in both halves of a
 // joint membership.
-func (m *members) quorum(has func(replica uint64) bool) bool {
+func (m *Membership) quorum(has func(replica uint64) bool) bool {
 	majority := func(voters []uint64) bool {
 		n := 0
 		for _, id := range voters {
@@ -83,7 +80,7 @@ func (m *members) quorum(has func(replica uint64) bool) bool {
 		}
 		return n > len(voters)/2
 	}
-	return majority(m.voters) && (!m.joint() || majority(m.outgoing))
+	return majority(m.Voters) && (!m.joint() || majority(m.Outgoing))
 }
 
 // reachable reports whether messages to a replica have a chance to arrive.
@@ -154,7 +151,7 @@ func (c *Core) maybeChangeMembers() {
 		c.wake() // No message announces the end of a repair.
 	}
 	step := LeaderView{
-		Leader: c.replica, Term: c.term, Voters: c.members.voters, Learners: c.members.learners,
+		Leader: c.replica, Term: c.term, Voters: c.members.Voters, Learners: c.members.Learners,
 		NodeOf: c.nodeOf, InSync: c.isr.has, CanVote: c.canVote, AwaitsRepair: awaitsRepair,
 	}.NextStep(c.want.Want)
 	c.want.open = !step.Done
@@ -223,8 +220,8 @@ func (c *Core) wants() bool { return c.want.open && c.want.appliesIn(c.term) }
 // Otherwise it would step down as soon as it applies the change. The others may not know of that commit yet,
 // and may need the vote of a replica that has a longer log than theirs but cannot campaign itself.
 func (c *Core) leaveJoint() {
-	if !slices.Contains(c.members.voters, c.replica) {
-		c.beginTransfer(c.successor(c.members.voters), nil)
+	if !slices.Contains(c.members.Voters, c.replica) {
+		c.beginTransfer(c.successor(c.members.Voters), nil)
 		return
 	}
 	c.proposeChange(&raftpb.ConfChangeV2{})
@@ -238,8 +235,8 @@ func (c *Core) proposeChange(change *raftpb.ConfChangeV2) {
 }
 
 // changedMembers takes over a membership that raft has switched to.
-func (c *Core) changedMembers(conf *raftpb.ConfState) {
-	c.members = membersOf(conf)
+func (c *Core) changedMembers(index uint64, conf *raftpb.ConfState) {
+	c.members = membershipOf(index, conf)
 	if c.leading {
 		c.want.sealedBy = c.last
 	}

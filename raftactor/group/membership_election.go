@@ -39,7 +39,7 @@ func (c *Core) askWitnesses() {
 	if c.last == c.hard.Commit || !c.members.votes(c.replica) {
 		return
 	}
-	for _, id := range c.members.learners {
+	for _, id := range c.members.Learners {
 		if IsWitness(id) && c.reachable(id) {
 			c.effects().Send = append(c.effects().Send, &raftpb.Message{
 				Type: raftpb.MsgPreVote.Enum(), From: new(c.replica), To: new(id), Term: new(c.term + 1),

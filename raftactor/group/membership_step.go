@@ -68,7 +68,7 @@ func (v LeaderView) NextStep(want Want) MembershipStep {
 	add := func(kind ChangeKind, replica uint64) {
 		changes = append(changes, MemberChange{kind, replica})
 	}
-	current := members{voters: v.Voters, learners: v.Learners}
+	current := Membership{Voters: v.Voters, Learners: v.Learners}
 	present := current.all()
 	var fresh []int32
 	for _, id := range slices.Concat(want.Voters, want.Learners) {
@@ -86,7 +86,7 @@ func (v LeaderView) NextStep(want Want) MembershipStep {
 		return MembershipStep{Changes: v.completeWitnessRemoval(changes, want)}
 	}
 	waits, leaves, voterLeaves := false, false, false
-	for _, id := range current.learners {
+	for _, id := range current.Learners {
 		if slices.Contains(want.Voters, id) {
 			if !v.CanVote(id) {
 				waits = true

@@ -19,7 +19,7 @@ func TestTargetAppliesOnlyInItsTermAndEpoch(t *testing.T) {
 	} {
 		g.setWant(test.want)
 		g.pass(electionTicks + quiesceTicks)
-		if !slices.Equal(core.members.voters, upTo(test.voters)) || !core.quiescent() {
+		if !slices.Equal(core.members.Voters, upTo(test.voters)) || !core.quiescent() {
 			t.Fatalf("%+v: want %d voters and a quiescent leader:\n%s", test.want, test.voters, g.describe())
 		}
 	}

@@ -42,8 +42,8 @@ import (
 
 // voterChange is the effect of a membership change on the voters.
 type voterChange struct {
-	after    members  // only the voters are set
-	promoted []uint64 // learners that become voters
+	after    Membership // only the voters are set
+	promoted []uint64   // learners that become voters
 }
 
 // voterChangeOf returns the effect of changes on some voters, and whether there is any.
@@ -56,14 +56,14 @@ func voterChangeOf(voters []uint64, changes []MemberChange) (v voterChange, diff
 			v.promoted = append(v.promoted, id)
 		}
 	}
-	v.after.voters = append(after, v.promoted...)
+	v.after.Voters = append(after, v.promoted...)
 	return v, len(v.promoted) > 0 || len(after) < len(voters)
 }
 
 // mayPropose reports whether the leader may propose membership changes now. If they lack only a probe,
 // it appends one.
 func (c *Core) mayPropose(changes []MemberChange) bool {
-	change, differs := voterChangeOf(c.members.voters, changes)
+	change, differs := voterChangeOf(c.members.Voters, changes)
 	switch {
 	case !differs:
 		return true
@@ -83,8 +83,8 @@ func (c *Core) keepsQuorum(change voterChange, has func(replica uint64) bool) bo
 		return false
 	}
 	leaves := func(id uint64) bool { return !slices.Contains(c.want.Voters, id) }
-	awaited := func(id uint64) bool { return !has(id) && (len(c.members.voters) > 1 || c.reachable(id)) }
-	if len(change.promoted) == 0 || slices.ContainsFunc(c.members.voters, leaves) ||
+	awaited := func(id uint64) bool { return !has(id) && (len(c.members.Voters) > 1 || c.reachable(id)) }
+	if len(change.promoted) == 0 || slices.ContainsFunc(c.members.Voters, leaves) ||
 		!slices.ContainsFunc(c.want.Voters, awaited) {
 		return change.after.quorum(has)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
@@ -230,21 +229,12 @@ func (c *Core) storageApply(m *raftpb.Message) {
 
 // changeMembers applies a membership change and returns the new one in its durable form.
 func (c *Core) changeMembers(e *raftpb.Entry) []byte {
-	var change raftpb.ConfChangeI
-	var err error
-	if e.GetType() == raftpb.EntryConfChange {
-		v1 := new(raftpb.ConfChange)
-		err, change = proto.Unmarshal(e.GetData(), v1), v1
-	} else {
-		v2 := new(raftpb.ConfChangeV2)
-		err, change = proto.Unmarshal(e.GetData(), v2), v2
-	}
+	change, err := decodeChange(e)
 	if err != nil {
 		panic(fmt.Sprintf("BUG: got a change of the membership at %d that cannot be read: %v", e.GetIndex(), err))
 	}
 	conf := c.node.ApplyConfChange(change)
-	c.snapshotTransfer.changed = e.GetIndex()
-	c.changedMembers(conf)
+	c.changedMembers(e.GetIndex(), conf)
 	data, err := marshalConf(conf)
 	if err != nil {
 		panic("BUG: " + err.Error())

@@ -141,7 +141,7 @@ func (a *Actor) recopied(c *kit.Context, m catchup.Done) {
 // sources returns the other reachable data replicas among ids, the intact ones first.
 func (c *Core) sources(ids []uint64) []uint64 {
 	var intact, others []uint64
-	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+	for _, id := range union(ids) {
 		switch {
 		case id == c.replica || IsWitness(id) || !c.reachable(id):
 		case c.needsRepair(id):
@@ -168,7 +168,7 @@ func (c *Core) Yield() {
 	if c.drainReady(); !c.leading || c.transferring() {
 		return
 	}
-	intact := slices.DeleteFunc(slices.Clone(c.members.voters), func(id uint64) bool {
+	intact := slices.DeleteFunc(slices.Clone(c.members.Voters), func(id uint64) bool {
 		return c.needsRepair(id) || c.gradeOf(id) >= health.Impaired
 	})
 	c.beginTransfer(c.successor(intact), nil)
@@ -185,6 +185,6 @@ func (c *Core) awaitsRepair() bool {
 	staying := WithoutWitnesses(c.want.Voters)
 	leaves := func(id uint64) bool { return !IsWitness(id) && !c.want.has(id) }
 	complete := func(id uint64) bool { return c.isr.has(id) && !c.needsRepair(id) }
-	return slices.ContainsFunc(c.members.voters, leaves) && slices.ContainsFunc(staying, c.needsRepair) &&
+	return slices.ContainsFunc(c.members.Voters, leaves) && slices.ContainsFunc(staying, c.needsRepair) &&
 		!slices.ContainsFunc(staying, complete)
 }

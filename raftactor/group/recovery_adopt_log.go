@@ -38,7 +38,7 @@ import (
 // adoptLog adopts the log of a former group, or tries the next older group if the WAL has no data of this
 // one.
 func (a *Actor) adoptLog(c *kit.Context, m walactor.Loaded) {
-	if !m.Found || isNew(m.State) || isWitnessState(m.State) {
+	if !m.Found || isNew(m.State) || WasWitness(m.State) {
 		a.initialize(c, a.config.Former[slices.Index(a.config.Former, m.Group)+1:])
 		return
 	}
@@ -134,8 +134,6 @@ func adoptedUpdate(group wal.GroupID, voters []uint64, term uint64, s wal.State)
 // forgetFormer has the write-ahead log forget the groups whose place this one has taken.
 func (a *Actor) forgetFormer(c *kit.Context) {
 	for _, former := range a.config.Former {
-		a.config.WAL.Tell(walactor.Append{
-			Update: wal.Update{Group: former, Remove: true}, ReplyTo: c.Self(), Token: token(a.config.Incarnation, 0),
-		})
+		a.tellWAL(c, wal.Update{Group: former, Remove: true})
 	}
 }

@@ -31,17 +31,12 @@ func ForceNewCluster(s wal.State, replica uint64, commands ...[]byte) (ForcedClu
 	if err != nil {
 		return ForcedCluster{}, err
 	}
-	conf := membersOf(log.InitialConf())
-	now := Membership{Voters: conf.voters, Outgoing: conf.outgoing, Learners: conf.learners}
-	for _, e := range log.All() {
-		if e.GetType() == raftpb.EntryNormal {
-			continue
-		}
-		if now, err = now.after(e); err != nil {
-			return ForcedCluster{}, fmt.Errorf("change of the members of group %d at %d: %w",
-				s.Group, e.GetIndex(), err)
-		}
+	initial := membershipOf(s.Checkpoint.Index, log.InitialConf())
+	memberships, err := initial.withChanges(s.Group, log.All())
+	if err != nil {
+		return ForcedCluster{}, err
 	}
+	now := memberships[len(memberships)-1]
 	if !slices.Contains(now.Voters, replica) {
 		return ForcedCluster{}, &StateError{
 			s.Group, fmt.Sprintf("replica %x has no vote among %x", replica, now.Voters),

@@ -58,14 +58,12 @@ func PlanRecovery(reported []ReplicaState, listed []uint64, gone func(replica ui
 		plan.Salvaged, plan.Skips = p.salvage(append(slices.Clip(plan.InitialVoters), 0)[0], reported, listed)
 	}
 	for _, m := range p.possible {
-		who := m.members()
-		plan.WaitFor = append(plan.WaitFor, who.allVoters()...)
+		plan.WaitFor = append(plan.WaitFor, m.allVoters()...)
 	}
 	if !plan.Lossless {
 		plan.WaitFor = append(plan.WaitFor, listed...)
 	}
-	slices.Sort(plan.WaitFor)
-	plan.WaitFor = slices.DeleteFunc(slices.Compact(plan.WaitFor), func(id uint64) bool {
+	plan.WaitFor = slices.DeleteFunc(union(plan.WaitFor), func(id uint64) bool {
 		return answered(reported, id) || gone(id)
 	})
 	return plan
@@ -128,7 +126,7 @@ func (p *recoveryPlanner) hasQuorum() bool {
 	if len(p.possible) == 0 {
 		return false
 	}
-	present := p.possible[0].members()
+	present := p.possible[0]
 	if !present.quorum(p.has) {
 		return false
 	}
@@ -168,21 +166,8 @@ func (p *recoveryPlanner) lossless(voter uint64) bool {
 	if at > 0 || !p.reported[at].HasFormerLog || p.reported[at].IsRewritten() {
 		return false
 	}
-	return !slices.ContainsFunc(p.possible, func(m Membership) bool { return !m.intersectsEveryQuorum(p.has) })
-}
-
-// intersectsEveryQuorum reports whether each quorum of m contains a replica for which has is true.
-func (m *Membership) intersectsEveryQuorum(has func(uint64) bool) bool {
-	others := func(voters []uint64) bool { // the remaining voters are a majority
-		n := 0
-		for _, id := range voters {
-			if !has(id) {
-				n++
-			}
-		}
-		return n > len(voters)/2
-	}
-	return !others(m.Voters) || len(m.Outgoing) > 0 && !others(m.Outgoing)
+	// The replicas that have responded intersect every quorum if the others are none.
+	return !hasQuorumOf(p.possible, func(id uint64) bool { return !p.has(id) })
 }
 
 // initialVoters returns the voters of the new group: the most up-to-date data replica, and a second one so

@@ -2,7 +2,6 @@ package group
 
 import (
 	"fmt"
-	"slices"
 
 	"go.etcd.io/raft/v3/confchange"
 	"go.etcd.io/raft/v3/raftpb"
@@ -59,16 +58,6 @@ type ReplicaState struct {
 	Bounds *Bounds
 }
 
-// Membership is the Raft configuration that applies from Index on.
-type Membership struct {
-	Index                      uint64
-	Voters, Outgoing, Learners []uint64 // Outgoing are the old voters during joint consensus
-}
-
-func (m *Membership) members() members {
-	return members{voters: m.Voters, outgoing: m.Outgoing, learners: m.Learners}
-}
-
 // ReplicaState returns the durable state of this replica. The caller, which knows the former groups, sets
 // HasFormerLog.
 func (c *Core) ReplicaState() (ReplicaState, error) {
@@ -81,44 +70,33 @@ func (c *Core) ReplicaState() (ReplicaState, error) {
 	if s.Abstains {
 		s.Bounds = c.bounds()
 	}
-	if len(c.members.voters) == 0 {
+	if len(c.members.Voters) == 0 {
 		return s, nil
 	}
-	present := Membership{
-		Index: c.handed, Voters: c.members.voters, Outgoing: c.members.outgoing, Learners: c.members.learners,
-	}
+	present := c.members
+	present.Index = c.handed
+	var err error
+	s.Memberships, err = present.withChanges(c.group, c.tail.All())
 	if c.isRewritten() { // Only the entries up to the floor can be compared with those of others.
-		s.Last, s.LastTerm, present.Index = s.Bounds.Floor, s.Bounds.FloorTerm, s.Bounds.Floor
+		s.Last, s.LastTerm, s.Memberships[0].Index = s.Bounds.Floor, s.Bounds.FloorTerm, s.Bounds.Floor
 	}
-	s.Memberships = append(s.Memberships, present)
-	for _, e := range c.tail.All() {
-		if e.GetIndex() <= c.handed || e.GetType() == raftpb.EntryNormal {
-			continue
-		}
-		next, err := present.after(e)
-		if err != nil {
-			return s, fmt.Errorf("change of the members of group %d at %d: %w", c.group, e.GetIndex(), err)
-		}
-		s.Memberships = append(s.Memberships, next)
-		present = next
-	}
-	return s, nil
+	return s, err
 }
 
-// after returns the membership that an entry leads to. It is worked out as raft does it when it applies the
-// entry.
-func (m *Membership) after(e *raftpb.Entry) (Membership, error) {
-	conf, err := confAfter(&raftpb.ConfState{
-		Voters: m.Voters, VotersOutgoing: m.Outgoing,
-		Learners: m.only(m.Learners, false), LearnersNext: m.only(m.Learners, true),
-	}, e)
-	if err != nil {
-		return Membership{}, err
+// withChanges returns m, and then the memberships that the changes among the entries after m.Index lead to.
+func (m *Membership) withChanges(group wal.GroupID, entries []*raftpb.Entry) ([]Membership, error) {
+	all := []Membership{*m}
+	for _, e := range entries {
+		if e.GetIndex() <= m.Index || e.GetType() == raftpb.EntryNormal {
+			continue
+		}
+		conf, err := confAfter(all[len(all)-1].conf(), e)
+		if err != nil {
+			return all, fmt.Errorf("change of the members of group %d at %d: %w", group, e.GetIndex(), err)
+		}
+		all = append(all, membershipOf(e.GetIndex(), conf))
 	}
-	next := membersOf(conf)
-	return Membership{
-		Index: e.GetIndex(), Voters: next.voters, Outgoing: next.outgoing, Learners: next.learners,
-	}, nil
+	return all, nil
 }
 
 // confAfter applies the membership change in an entry to conf, as raft does.
@@ -145,17 +123,6 @@ func confAfter(conf *raftpb.ConfState, e *raftpb.Entry) (*raftpb.ConfState, erro
 	}
 	changer.Tracker.Config = config
 	return changer.Tracker.ConfState(), nil
-}
-
-// only filters replicas by whether they are outgoing voters. A demoted voter becomes a learner only when
-// joint consensus ends.
-func (m *Membership) only(replicas []uint64, outgoing bool) (found []uint64) {
-	for _, id := range replicas {
-		if slices.Contains(m.Outgoing, id) == outgoing {
-			found = append(found, id)
-		}
-	}
-	return found
 }
 
 func decodeChange(e *raftpb.Entry) (*raftpb.ConfChangeV2, error) {

@@ -99,16 +99,11 @@ func (p *recoveryPlanner) salvage(
 
 // mayVote reports whether a replica may be a voter.
 func (p *recoveryPlanner) mayVote(replica uint64) bool {
-	return len(p.possible) == 0 || slices.ContainsFunc(p.possible, func(m Membership) bool {
-		who := m.members()
-		return who.votes(replica)
-	})
+	votes := func(m Membership) bool { return m.votes(replica) }
+	return len(p.possible) == 0 || slices.ContainsFunc(p.possible, votes)
 }
 
 // hasQuorumOf reports whether the selected replicas are a quorum in any of the memberships.
 func hasQuorumOf(memberships []Membership, selects func(replica uint64) bool) bool {
-	return slices.ContainsFunc(memberships, func(m Membership) bool {
-		who := m.members()
-		return who.quorum(selects)
-	})
+	return slices.ContainsFunc(memberships, func(m Membership) bool { return m.quorum(selects) })
 }

@@ -118,7 +118,7 @@ func (c *salvagedCluster) maybeReplaceGroup() {
 		return
 	}
 	skip := func(wal.GroupID, []byte, []applier.Entry, uint64) []byte { return nil }
-	config := Config{Group: 1, Term: term, Skip: skip}
+	config := Config{CoreConfig: CoreConfig{Group: 1, Skip: skip}, Term: term}
 	if plan.Skips {
 		config.SkipsAfter = func(uint64) int { return 1 }
 	}

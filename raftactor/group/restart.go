@@ -2,7 +2,6 @@ package group
 
 import (
 	"fmt"
-	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
@@ -36,8 +35,8 @@ func bootstrap(group wal.GroupID, voters []uint64) (wal.Update, error) {
 
 // firstConf returns the membership that a group begins with.
 func firstConf(group wal.GroupID, voters []uint64) ([]byte, error) {
-	sorted := slices.Sorted(slices.Values(voters))
-	if len(sorted) == 0 || sorted[0] == 0 || len(slices.Compact(slices.Clone(sorted))) != len(sorted) {
+	sorted := union(voters)
+	if len(sorted) == 0 || sorted[0] == 0 || len(sorted) != len(voters) {
 		return nil, &StateError{group, fmt.Sprintf("voters %v are not distinct replica ids", voters)}
 	}
 	return marshalConf(&raftpb.ConfState{Voters: sorted})

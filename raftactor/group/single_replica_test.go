@@ -27,7 +27,7 @@ func TestALonelyLeaderWakesUpForOthersToCome(t *testing.T) {
 		s.run()
 		s.storage(nil)
 	}
-	if got := s.members.learners; len(got) != 1 || got[0] != 2 {
+	if got := s.members.Learners; len(got) != 1 || got[0] != 2 {
 		t.Fatalf("got learners %v, want 2", got)
 	}
 }

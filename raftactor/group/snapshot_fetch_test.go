@@ -49,10 +49,13 @@ func newFetching(t *testing.T, changes ...func(*Config)) *fetching {
 	others := kittest.NewProbe(f.System, "others")
 	f.host = kittest.NewProbe(f.System, "raft")
 	config := Config{
-		Group: 7, Name: "g", Replica: 2, Incarnation: 1, Events: others.Address, WAL: f.log.Address,
+		CoreConfig: CoreConfig{
+			Group: 7, Replica: 2, Incarnation: 1,
+			NodeOf: func(replica uint64) int32 { return int32(replica) }, Alive: func(int32) bool { return true },
+		},
+		Name: "g", Events: others.Address, WAL: f.log.Address,
 		Janitor: others.Address, Links: f.links.Address, Clock: new(Clock), Status: new(Status),
-		Open:   func([]byte, bool) (applier.Machine, error) { return idle{}, nil },
-		NodeOf: func(replica uint64) int32 { return int32(replica) }, Alive: func(int32) bool { return true },
+		Open: func([]byte, bool) (applier.Machine, error) { return idle{}, nil },
 		Admission: kit.AddressFor("line", func(m any) {
 			if enter, is := m.(catchup.Enter); is {
 				enter.Who.Tell(catchup.Admitted{})

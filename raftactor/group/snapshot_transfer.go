@@ -32,8 +32,7 @@ import (
 type snapshotTransfer struct {
 	running bool // the catchup actor is fetching a snapshot
 	ready   *Installed
-	ticks   int    // on a leader: paces the repetition of MsgSnap
-	changed uint64 // index of the last membership change that took effect here
+	ticks   int // on a leader: paces the repetition of MsgSnap
 
 	voters     []uint64 // as of the last MsgSnap; a joining replica knows no others
 	installing int      // checkpoints of snapshots that are on their way to the WAL
@@ -57,7 +56,7 @@ const snapshotRetryTicks = 30
 // witness installs this metadata as its whole state, so the membership must be that of exactly this index.
 func (c *Core) snapshot() *raftpb.Snapshot {
 	term, err := c.tail.Term(c.applied)
-	if err != nil || c.applied == 0 || c.applied < c.snapshotTransfer.changed {
+	if err != nil || c.applied == 0 || c.applied < c.members.Index {
 		return nil // not durable here yet, or the members are those of a later state
 	}
 	return &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{
@@ -166,7 +165,7 @@ func (c *Core) installed(state *Installed) {
 	c.tail.Restart(state.Index, state.Term)
 	c.handed = max(c.handed, state.Index)
 	c.noteApplied(state.Index, state.Term)
-	c.changedMembers(conf)
+	c.changedMembers(state.Index, conf)
 	c.effects().Installs = append(c.effects().Installs, janitor.Checkpointed{
 		Group: c.group, Index: state.Index, Machine: state.Machine,
 	})

@@ -35,24 +35,16 @@ func WitnessID(replica uint64) uint64 { return replica | witnessBit }
 
 // WithoutWitnesses returns the replicas that hold data, in their order; the list itself if all do.
 func WithoutWitnesses(replicas []uint64) []uint64 {
-	for i, id := range replicas {
-		if IsWitness(id) {
-			rest := append(make([]uint64, 0, len(replicas)-1), replicas[:i]...)
-			for _, other := range replicas[i+1:] {
-				if !IsWitness(other) {
-					rest = append(rest, other)
-				}
-			}
-			return rest
-		}
+	if !slices.ContainsFunc(replicas, IsWitness) {
+		return replicas
 	}
-	return replicas
+	return slices.DeleteFunc(slices.Clone(replicas), IsWitness)
 }
 
 // hasWitness reports whether there is a witness among the members.
-func (m *members) hasWitness() bool {
-	return slices.ContainsFunc(m.voters, IsWitness) || slices.ContainsFunc(m.learners, IsWitness) ||
-		slices.ContainsFunc(m.outgoing, IsWitness)
+func (m *Membership) hasWitness() bool {
+	return slices.ContainsFunc(m.Voters, IsWitness) || slices.ContainsFunc(m.Learners, IsWitness) ||
+		slices.ContainsFunc(m.Outgoing, IsWitness)
 }
 
 func (c *Core) isWitness() bool { return IsWitness(c.replica) }

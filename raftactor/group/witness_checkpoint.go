@@ -14,18 +14,15 @@ import (
 // all records up to its end.
 var witnessCheckpoint = []byte("witness")
 
-// isWitnessState reports whether a state was written by a witness.
-func isWitnessState(s wal.State) bool { return bytes.Equal(s.Checkpoint.Machine, witnessCheckpoint) }
-
-// WasWitness is isWitnessState for the salvage, which must not take such a state for that of a partition.
-func WasWitness(s wal.State) bool { return isWitnessState(s) }
+// WasWitness reports whether a state was written by a witness, and so is not that of a partition.
+func WasWitness(s wal.State) bool { return bytes.Equal(s.Checkpoint.Machine, witnessCheckpoint) }
 
 // ofAnotherKind reports whether a state was written by a witness and is read by a data replica, or the
 // reverse. The new replica has its own id, so Raft allows it to discard that state. It must do so even if the
 // state is unreadable: the records that the WAL refers to may already have been deleted with the old
 // replica's directory.
 func ofAnotherKind(s wal.State, replica uint64) bool {
-	return !isNew(s) && isWitnessState(s) != IsWitness(replica)
+	return !isNew(s) && WasWitness(s) != IsWitness(replica)
 }
 
 // OpenWitness opens the machine of a witness, which does nothing.
