@@ -106,21 +106,25 @@ func abstaining(term, commit uint64) *wal.HardState {
 	return &wal.HardState{Term: term + forgottenTerms, Vote: abstainedVote, Commit: commit}
 }
 
-// logEnd is the term and the index of the last entry of a log.
-type logEnd struct{ term, index uint64 }
-
-func (e logEnd) newerThan(other logEnd) bool {
-	return cmp.Or(cmp.Compare(e.term, other.term), cmp.Compare(e.index, other.index)) > 0
-}
-
-// abstention is nil unless the replica abstains.
+// abstention decides whom a salvaged replica supports, and when it gives up waiting for lost entries. It is
+// active from the start of such a replica until that has an entry of a new leader, and never again.
 type abstention struct {
-	shown        map[uint64]shownLog // by voter
-	remnant      *remnant
-	machine      []byte // of the checkpoint before the tail, which is not trimmed while there is a remnant
-	stalled      int    // ticks without a leader since a log has grown
-	lacksEntries bool   // the result of Core.lacksEntries at the last tick
-	extending    bool   // the entries that raft appends come from no leader
+	raft    *raftNode
+	log     *replicaLog
+	members *members
+	out     *outbox
+
+	skip       Skip // see CoreConfig for these three
+	reportSkip ReportSkip
+	defersLoss bool
+
+	active    bool
+	shown     map[uint64]shownLog // by voter
+	machine   []byte              // of the checkpoint before the tail, which is not trimmed beside a remnant
+	stalled   int                 // ticks without a leader since a log has grown
+	isLacking bool                // the result of lacksEntries at the last tick
+	extending bool                // the entries that raft appends come from no leader
+	skipped   bool                // until the actor has logged it
 }
 
 // shownLog is what a voter has shown. term is that of its last own PreVote.
@@ -132,50 +136,52 @@ type shownLog struct {
 	hasSkipped bool
 }
 
-// resumeAbstention continues the abstention that the durable state shows.
-func (c *Core) resumeAbstention(state wal.State) {
-	if c.hard.Vote == abstainedVote && c.election.lastTerm < c.hard.Term {
+// resume continues the abstention that the durable state shows.
+func (a *abstention) resume(state wal.State) {
+	if a.log.hard.Vote == abstainedVote && a.log.lastTerm < a.log.hard.Term {
 		_, r := splitRemnant(state)
-		if r == nil && c.last == bootstrapIndex {
-			r = forgotten(c.end())
+		if r == nil && a.log.last == bootstrapIndex {
+			r = forgotten(a.log.end())
 		}
-		c.abstention = &abstention{shown: map[uint64]shownLog{}, remnant: r, machine: state.Checkpoint.Machine}
+		a.active, a.shown, a.machine, a.log.remnant = true, map[uint64]shownLog{}, state.Checkpoint.Machine, r
 	}
 }
 
-// storeAbstention marks an update while the abstention lasts.
-func (c *Core) storeAbstention(u *wal.Update) {
-	a := c.abstention
-	if a == nil || c.election.lastTerm == c.hard.Term {
-		c.abstention = nil
+// store marks an update while the abstention lasts.
+func (a *abstention) store(u *wal.Update) {
+	if !a.active {
+		return
+	}
+	if a.log.lastTerm == a.log.hard.Term {
+		a.active, a.shown, a.machine, a.log.remnant = false, nil, nil, nil
 		return
 	}
 	if u.Hard != nil {
 		u.Hard.Vote = abstainedVote
 	}
-	switch r := a.remnant; {
+	switch r := a.log.remnant; {
 	case r == nil || len(u.Entries) == 0 && u.Checkpoint == nil:
 	case a.extending:
-		r.detached = slices.DeleteFunc(r.detached, func(e detachedEntry) bool { return e.Index <= c.last })
-		u.Entries = r.appendTo(u.Entries, c.end())
+		r.detached = slices.DeleteFunc(r.detached, func(e detachedEntry) bool { return e.Index <= a.log.last })
+		u.Entries = r.appendTo(u.Entries, a.log.end())
 	default:
-		a.remnant = nil
+		a.log.remnant = nil
 	}
 }
 
 // showFloor adds an entry to the PreVotes and their responses, which raft ignores. It has the term and the
 // index of the floor, and a byte of data if the log may have been longer still, or two bytes if it ends with
 // a skip.
-func (c *Core) showFloor() {
-	if c.abstention == nil || c.out == nil {
+func (a *abstention) showFloor() {
+	if !a.active || a.out.next == nil {
 		return
 	}
-	r := c.shownRemnant()
+	r := a.shownRemnant()
 	floor := wal.Entry{Term: r.floor.term, Index: r.floor.index, Data: make([]byte, r.flags&flagOpenEnded)}
 	if r.flags&(flagSkipped|flagOpenEnded) == flagSkipped {
 		floor.Data = make([]byte, 2)
 	}
-	for _, m := range c.out.Send {
+	for _, m := range a.out.next.Send {
 		if m.GetType() == raftpb.MsgPreVote || m.GetType() == raftpb.MsgPreVoteResp {
 			m.Entries = []*raftpb.Entry{raftEntry(floor)}
 		}
@@ -183,136 +189,136 @@ func (c *Core) showFloor() {
 }
 
 // shownRemnant returns what an abstaining replica knows about its former log.
-func (c *Core) shownRemnant() *remnant { return cmp.Or(c.remnant(), forgotten(logEnd{})) }
+func (a *abstention) shownRemnant() *remnant { return cmp.Or(a.log.remnant, forgotten(logEnd{})) }
 
-// note records what the sender of m has shown. own is the end of this replica's log.
-func (a *abstention) note(m *raftpb.Message, own, end logEnd, term uint64) {
-	log := shownLog{known: true, end: end, term: term}
-	if before := a.shown[m.GetFrom()]; m.GetType() == raftpb.MsgVote && before.end == end {
+// note records what the sender of m has shown.
+func (a *abstention) note(m *raftpb.Message, end logEnd, term uint64) {
+	log, before := shownLog{known: true, end: end, term: term}, a.shown[m.GetFrom()]
+	if m.GetType() == raftpb.MsgVote && before.end == end {
 		log.hasSkipped = before.hasSkipped // Only its PreVote has shown that.
 	}
 	for _, floor := range m.GetEntries() {
 		flagBytes := len(floor.GetData())
 		log.floor, log.openEnded, log.hasSkipped = endAt(floor), flagBytes == 1, flagBytes == 2
 	}
-	if before := a.shown[m.GetFrom()]; term != before.term || end.newerThan(before.end) && end.newerThan(own) {
-		a.stalled, a.lacksEntries = 0, false
+	if term != before.term || end.newerThan(before.end) && end.newerThan(a.log.end()) {
+		a.stalled, a.isLacking = 0, false
 	}
 	a.shown[m.GetFrom()] = log
 }
 
 // abstainsFrom reports whether m is dropped because it would make this replica vote, or commit what it lacks.
 func (c *Core) abstainsFrom(m *raftpb.Message) bool {
-	if c.abstention == nil {
+	if c.abstention.active {
+		c.drainReady() // A message of this turn may have ended the abstention.
+	}
+	if !c.abstention.active {
 		return false
 	}
-	c.drainReady() // A message of this turn may have ended the abstention.
-	a := c.abstention
-	if a == nil {
-		return false
+	if m.GetType() == raftpb.MsgHeartbeat && m.GetTerm() >= c.raft.term && m.GetCommit() > c.log.last {
+		c.enterTerm(m.GetTerm() + 1) // The leader counts on entries that are lost.
+		return true
 	}
-	switch end := (logEnd{m.GetLogTerm(), m.GetIndex()}); m.GetType() {
+	return c.abstention.drops(m)
+}
+
+// drops notes what m shows of its sender's log, and reports whether m could elect an incomplete log.
+func (a *abstention) drops(m *raftpb.Message) bool {
+	switch end := endIn(m); m.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote:
-		a.note(m, c.end(), end, m.GetTerm()-1)
-		if m.GetType() == raftpb.MsgPreVote && m.GetTerm() == c.term { // The candidate has to learn this term.
-			c.effects().Send = append(c.effects().Send, &raftpb.Message{
-				Type: raftpb.MsgPreVoteResp.Enum(), From: new(c.replica), To: m.From, Term: new(c.term),
-				Reject: new(true),
-			})
+		a.note(m, end, m.GetTerm()-1)
+		if m.GetType() == raftpb.MsgPreVote && m.GetTerm() == a.raft.term { // The candidate has to learn this term.
+			rejection := newMessage(raftpb.MsgPreVoteResp, a.raft.replica, m.GetFrom(), a.raft.term)
+			rejection.Reject = new(true)
+			a.out.send(rejection)
 			return true
 		}
-		return m.GetTerm() >= c.term && !c.supports(end)
+		return m.GetTerm() >= a.raft.term && !a.supports(end)
 	case raftpb.MsgPreVoteResp:
 		if !m.GetReject() {
-			a.note(m, c.end(), c.end(), a.shown[m.GetFrom()].term) // at most
+			a.note(m, a.log.end(), a.shown[m.GetFrom()].term) // at most
 		}
-		return !m.GetReject() && !c.mayLead()
-	case raftpb.MsgHeartbeat:
-		if m.GetTerm() >= c.term && m.GetCommit() > c.last { // The leader counts on entries that are lost.
-			c.enterTerm(m.GetTerm() + 1)
-			return true
-		}
+		return !m.GetReject() && !a.mayLead()
 	}
 	return m.GetType() == raftpb.MsgTimeoutNow
 }
 
 // dropsOwnVote reports whether the only voter, which needs no other vote, drops its response to itself.
-func (c *Core) dropsOwnVote(m *raftpb.Message) bool {
-	return c.remnant() != nil && m.GetType() == raftpb.MsgPreVoteResp &&
-		c.members.quorum(func(id uint64) bool { return id == c.replica }) && !c.mayLead()
+func (a *abstention) dropsOwnVote(m *raftpb.Message) bool {
+	return a.log.remnant != nil && m.GetType() == raftpb.MsgPreVoteResp &&
+		a.members.quorum(func(id uint64) bool { return id == a.raft.replica }) && !a.mayLead()
 }
 
-func (c *Core) mayLead() bool { return c.supports(c.end()) }
+func (a *abstention) mayLead() bool { return a.supports(a.log.end()) }
 
 // supports reports whether a log with an end has all that this replica may have helped to commit.
-func (c *Core) supports(end logEnd) bool {
-	r := c.remnant()
+func (a *abstention) supports(end logEnd) bool {
+	r := a.log.remnant
 	return r != nil && !r.ceiling.newerThan(end) || planted.VoteAfterSalvage ||
-		c.isNewestLog(end) && !c.mayHaveLostMember() && (!c.isInOpenEndedQuorum() || c.endsWithSkip(end))
+		a.isNewestLog(end) && !a.mayHaveLostMember() && (!a.isInOpenEndedQuorum() || a.endsWithSkip(end))
 }
 
 // mayHaveLostMember reports whether the lost end of the log may have added an assigned replica, which has
 // then shown nothing. PlanRecovery asks that one too.
-func (c *Core) mayHaveLostMember() bool {
-	if r := c.remnant(); !c.defersLoss || r == nil || !r.exceeds(c.end()) {
+func (a *abstention) mayHaveLostMember() bool {
+	if r := a.log.remnant; !a.defersLoss || r == nil || !r.exceeds(a.log.end()) {
 		return false
 	}
-	state, err := c.ReplicaState()
-	if err != nil || len(state.Memberships) == 0 {
-		return true
-	}
-	latest := state.Memberships[len(state.Memberships)-1]
+	all, latest := a.memberships()
 	known := slices.Concat(latest.Voters, latest.Learners)
-	return slices.ContainsFunc(c.want.Voters, func(id uint64) bool { return !slices.Contains(known, id) })
+	isUnknown := func(id uint64) bool { return !slices.Contains(known, id) }
+	return all == nil || slices.ContainsFunc(a.members.want.Voters, isUnknown)
 }
 
 // endsWithSkip reports whether a voter has shown a log that skips, in one of the terms that this replica has
 // just left out. A replica that is behind the checkpoint of that voter can take no offer from it.
-func (c *Core) endsWithSkip(end logEnd) bool {
+func (a *abstention) endsWithSkip(end logEnd) bool {
 	const recentTerms = 64
-	return end.term+recentTerms >= c.term && slices.ContainsFunc(c.members.Voters, func(id uint64) bool {
-		return c.abstention.shown[id].hasSkipped && c.abstention.shown[id].end == end
+	return end.term+recentTerms >= a.raft.term && slices.ContainsFunc(a.members.Voters, func(id uint64) bool {
+		return a.shown[id].hasSkipped && a.shown[id].end == end
 	})
 }
 
 // isInOpenEndedQuorum reports whether this replica belongs to a quorum that may have committed entries, and
 // lost them without a trace.
-func (c *Core) isInOpenEndedQuorum() bool {
-	r := c.remnant()
+func (a *abstention) isInOpenEndedQuorum() bool {
+	r := a.log.remnant
 	if r == nil || r.flags&flagOpenEnded == 0 {
 		return false
 	}
-	state, err := c.ReplicaState()
-	if err != nil || len(state.Memberships) == 0 {
-		return true
-	}
+	all, latest := a.memberships()
 	// The lost entries may have promoted the learners, which show nothing.
-	latest := state.Memberships[len(state.Memberships)-1]
 	promoted := Membership{Voters: slices.Concat(latest.Voters, latest.conf().GetLearners())}
-	return hasQuorumOf(append(state.Memberships, promoted), func(id uint64) bool {
-		shown := c.abstention.shown[id]
-		return id == c.replica || shown.openEnded || !shown.known && slices.Contains(latest.Learners, id)
+	return all == nil || hasQuorumOf(append(all, promoted), func(id uint64) bool {
+		shown := a.shown[id]
+		return id == a.raft.replica || shown.openEnded || !shown.known && slices.Contains(latest.Learners, id)
 	})
 }
 
 // isNewestLog reports whether all other voters have shown their logs, and no log has gone beyond end.
-func (c *Core) isNewestLog(end logEnd) bool {
-	if r := c.remnant(); r != nil && r.floor.newerThan(end) {
+func (a *abstention) isNewestLog(end logEnd) bool {
+	if r := a.log.remnant; r != nil && r.floor.newerThan(end) {
 		return false
 	}
-	return c.allVotersShow(func(_ uint64, log shownLog) bool {
+	return a.allVotersShow(func(_ uint64, log shownLog) bool {
 		return log.known && !log.end.newerThan(end) && !log.floor.newerThan(end)
 	})
 }
 
 // allVotersShow reports whether a condition holds for the other voters, including future ones.
-func (c *Core) allVotersShow(holds func(id uint64, log shownLog) bool) bool {
-	state, err := c.ReplicaState()
-	if err != nil || len(state.Memberships) == 0 {
-		return false
-	}
-	latest := state.Memberships[len(state.Memberships)-1]
-	return !slices.ContainsFunc(slices.Concat(c.members.allVoters(), latest.allVoters()), func(id uint64) bool {
-		return id != c.replica && !holds(id, c.abstention.shown[id])
+func (a *abstention) allVotersShow(holds func(id uint64, log shownLog) bool) bool {
+	all, latest := a.memberships()
+	voters := union(a.members.allVoters(), latest.allVoters())
+	return all != nil && !slices.ContainsFunc(voters, func(id uint64) bool {
+		return id != a.raft.replica && !holds(id, a.shown[id])
 	})
+}
+
+// memberships returns ReplicaState.Memberships and the last of them, or nil if they are unknown.
+func (a *abstention) memberships() (all []Membership, latest Membership) {
+	all, err := a.log.memberships(a.members.Membership)
+	if err != nil || all == nil {
+		return nil, Membership{}
+	}
+	return all, all[len(all)-1]
 }

@@ -47,14 +47,14 @@ func TestASalvagedReplicaElectsNobodyWhoLacksAnEntry(t *testing.T) {
 		c.salvage(salvaged)
 		c.changeLink(behind, salvaged)
 		for range 2 {
-			if c.pass(5 * electionTicks); salvaged.core.leading || behind.core.leading || len(c.acked) == 0 {
+			if c.pass(5 * electionTicks); salvaged.core.raft.leading || behind.core.raft.leading || len(c.acked) == 0 {
 				t.Fatalf("seed %d: %d acknowledged\n%s", seed, len(c.acked), c.describe())
 			}
 			c.losePower(salvaged)
 		}
 		c.heal()
 		c.verify()
-		if c.losePower(salvaged); salvaged.core.abstention != nil {
+		if c.losePower(salvaged); salvaged.core.abstention.active {
 			t.Fatalf("seed %d: the replica still abstains", seed)
 		}
 	}

@@ -193,7 +193,7 @@ func (a *Actor) step(m Step) {
 func (a *Actor) nodeChanged(m NodeChanged) {
 	switch {
 	case a.core != nil:
-		a.core.linkChanged(m.Node, !m.Down && a.core.alive(m.Node))
+		a.core.NodeChanged(m)
 	case m.Down:
 		a.early = slices.DeleteFunc(a.early, func(kept Step) bool {
 			return len(kept.Messages) > 0 && a.config.NodeOf(kept.Messages[0].GetFrom()) == m.Node
@@ -355,7 +355,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	}
 	a.core, a.progress = core, new(atomic.Uint64)
 	core.Advance(a.config.Clock.now.Load())
-	c.OnReplace(core.tail.Account().Close)
+	c.OnReplace(core.log.tail.Account().Close)
 	c.Guard(func() {
 		a.config.Status.checkpoint.Store(state.Checkpoint.Index)
 		a.config.Status.progress.Store(a.progress)
@@ -454,8 +454,8 @@ func (a *Actor) send(c *kit.Context, effects *Effects) {
 // carryOut sends the messages that effects call for. Each response or waiter is removed from effects before
 // it is sent, so after a panic effects holds exactly those that are still unanswered.
 func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
-	if a.core.term != a.config.Status.term.Load() { // An offline notice needs the last term that peers saw.
-		c.Guard(func() { a.config.Status.term.Store(a.core.term) })
+	if a.core.raft.term != a.config.Status.term.Load() { // An offline notice needs the last term that peers saw.
+		c.Guard(func() { a.config.Status.term.Store(a.core.raft.term) })
 	}
 	var request *countdown.Countdown
 	if len(a.together) > 0 {
@@ -516,7 +516,7 @@ func (a *Actor) stop() {
 		p.Refuse(kit.ErrStopped)
 	}
 	if a.core != nil {
-		a.config.Status.term.Store(a.core.term) // a turn that failed has not published it
+		a.config.Status.term.Store(a.core.raft.term) // a turn that failed has not published it
 		answers, transferred := a.core.Abandon(kit.ErrStopped)
 		for _, answer := range answers {
 			answer.ReplyTo.Tell(answer.Proposed)

@@ -15,44 +15,53 @@ type blockedProposal struct {
 const maxBlockedTicks = 30
 
 // full reports whether too much is uncommitted for another proposal.
-func (c *Core) full() bool {
-	return c.pending.bytes >= maxPendingBytes || c.pending.count >= maxPending || c.waiters.len() >= 2*maxPending
+func (ps *proposals) full() bool {
+	return ps.pending.bytes >= maxPendingBytes || ps.pending.count >= maxPending ||
+		ps.waiters.len() >= 2*maxPending
 }
 
 // enqueue holds p until the uncommitted log is below maxPendingBytes and maxPending. It fails p with ErrBusy
 // if maxPending proposals are already blocked.
-func (c *Core) enqueue(p *Propose) {
-	if c.blocked.len() >= maxPending {
-		c.answer(p, nil, ErrBusy)
+func (ps *proposals) enqueue(p *Propose) {
+	if ps.blocked.len() >= maxPending {
+		ps.out.refuse(p, ErrBusy)
 		return
 	}
-	c.blocked.push(blockedProposal{*p, maxBlockedTicks})
+	ps.blocked.push(blockedProposal{*p, maxBlockedTicks})
 }
 
-// tickBlocked fails the proposals that have been blocked for maxBlockedTicks.
-func (c *Core) tickBlocked() {
-	for i := range c.blocked.len() {
-		c.blocked.at(i).ticks--
+// tick fails the proposals that have been blocked for maxBlockedTicks.
+func (ps *proposals) tick() {
+	for i := range ps.blocked.len() {
+		ps.blocked.at(i).ticks--
 	}
-	for c.blocked.len() > 0 && c.blocked.first().ticks <= 0 {
-		c.answer(&c.blocked.first().Propose, nil, ErrBusy)
-		c.blocked.pop()
+	for ps.blocked.len() > 0 && ps.blocked.first().ticks <= 0 {
+		ps.out.refuse(&ps.blocked.first().Propose, ErrBusy)
+		ps.blocked.pop()
 	}
 }
 
 // admit prepares blocked proposals while there is room. After a loss of leadership it fails all of them with
 // ErrNotLeader.
 func (c *Core) admit() {
-	if c.blocked.len() == 0 || c.transferring() || c.changing() {
+	if c.proposals.blocked.len() == 0 || c.holdsProposals() {
 		return
 	}
-	for c.blocked.len() > 0 && (c.preparer == nil || !c.full()) {
-		c.offered = []Propose{c.blocked.pop().Propose}
-		c.offer(&c.offered[0])
-		c.offered = nil
-		if c.preparedBytes >= maxStepBytes {
+	for c.proposals.takeBlocked() {
+		if c.proposals.preparedBytes >= maxStepBytes {
 			c.submit()
 		}
 	}
 	c.submit()
+}
+
+// takeBlocked prepares or answers the oldest blocked proposal. It returns false if none can leave the queue.
+func (ps *proposals) takeBlocked() bool {
+	if ps.blocked.len() == 0 || ps.preparer != nil && ps.full() {
+		return false
+	}
+	ps.offered = []Propose{ps.blocked.pop().Propose}
+	ps.offer(&ps.offered[0])
+	ps.offered = nil
+	return true
 }

@@ -104,7 +104,7 @@ func (r *replica) node() int32 { return r.nodeOf(r.id) }
 func (c *cluster) inPlace(r *replica) bool {
 	var leader *replica
 	for _, one := range c.replicas {
-		if one.core.preparer != nil && (leader == nil || one.core.term > leader.core.term) {
+		if one.core.proposals.preparer != nil && (leader == nil || one.core.raft.term > leader.core.raft.term) {
 			leader = one
 		}
 	}
@@ -297,7 +297,7 @@ func (c *cluster) changeLink(a, b *replica) {
 	for _, one := range [][2]int32{{a.node(), b.node()}, {b.node(), a.node()}} {
 		for _, r := range c.replicas {
 			if r.node() == one[0] {
-				r.core.NodeChanged(one[1])
+				r.core.NodeChanged(NodeChanged{Node: one[1]})
 				r.run()
 				c.collect(r)
 			}
@@ -354,7 +354,7 @@ func (c *cluster) deliver() {
 
 func (c *cluster) propose(r *replica) {
 	var batch []Propose
-	if r.core.preparer == nil && c.random.IntN(10) > 0 {
+	if r.core.proposals.preparer == nil && c.random.IntN(10) > 0 {
 		return // most know where the leader is
 	}
 	for range 1 + c.random.IntN(3) {
@@ -458,10 +458,10 @@ func (c *cluster) describe() string {
 	for _, r := range c.replicas {
 		k := r.core
 		fmt.Fprintf(&b, "%d: leader=%d term=%d ready=%t %+v log %d..%d commit=%d handed=%d applied=%d insync=%v "+
-			"want=%+v transfer to %d, stand %d, %v fetches=%v running=%t conf proposed %d\n", r.id, k.leader, k.term,
-			k.preparer != nil, k.members, k.tail.PrevIndex(), k.last, k.hard.Commit, k.handed, k.applied, k.isr.ids,
-			k.want.Want, k.transfer.to, k.election.campaignIn, k.node.BasicStatus().RaftState, r.fetches,
-			k.snapshotTransfer.running, k.want.proposed)
+			"want=%+v transfer to %d, stand %d, %v fetches=%v running=%t conf proposed %d\n", r.id, k.raft.leader, k.raft.term,
+			k.proposals.preparer != nil, k.members, k.log.tail.PrevIndex(), k.log.last, k.log.hard.Commit, k.log.handed, k.log.applied, k.isr.ids,
+			k.members.want, k.transfer.to, k.election.campaignIn, k.raft.BasicStatus().RaftState, r.fetches,
+			k.snapshotTransfer.running, k.reconfiguration.proposed)
 	}
 	return b.String()
 }
@@ -495,17 +495,17 @@ func (c *cluster) drain() {
 func (c *cluster) settled() bool {
 	ready, applied := 0, uint64(0)
 	for _, r := range c.members() {
-		if r.core.preparer != nil {
+		if r.core.proposals.preparer != nil {
 			ready++
 			want := slices.Sorted(slices.Values(c.want.Voters))
 			if !slices.Equal(r.core.members.Voters, want) || r.core.members.joint() || len(r.core.members.Learners) > 0 {
 				return false
 			}
 		}
-		if applied != 0 && r.core.applied != applied {
+		if applied != 0 && r.core.log.applied != applied {
 			return false
 		}
-		applied = r.core.applied
+		applied = r.core.log.applied
 	}
 	return ready == 1
 }
@@ -547,11 +547,11 @@ func (c *cluster) verify() {
 				c.t.Fatalf("replica %d has %s as number %v, it was answered with %v", r.id, request, have[request], result)
 			}
 		}
-		if r.core.pending != (load{}) || r.core.waiters.len() != 0 {
-			c.t.Fatalf("replica %d still counts %+v pending and %d waiters", r.id, r.core.pending, r.core.waiters.len())
+		if r.core.proposals.pending != (load{}) || r.core.proposals.waiters.len() != 0 {
+			c.t.Fatalf("replica %d still counts %+v pending and %d waiters", r.id, r.core.proposals.pending, r.core.proposals.waiters.len())
 		}
-		if want := recount(&r.core.tail); r.core.tail.Bytes() != want {
-			c.t.Fatalf("replica %d counts %d bytes in its tail, has %d", r.id, r.core.tail.Bytes(), want)
+		if want := recount(&r.core.log.tail); r.core.log.tail.Bytes() != want {
+			c.t.Fatalf("replica %d counts %d bytes in its tail, has %d", r.id, r.core.log.tail.Bytes(), want)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package group
 import (
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -11,7 +10,7 @@ import (
 // lost, repeated, late or early; see followCommit.
 type Commit struct {
 	Term, Index uint64
-	Old         uint64 // the leader's entries up to this index are old; see ages
+	Old         uint64 // the leader's entries up to this index are old; see retention
 }
 
 // Flags in the Vote field of a response, which raft does not use. Older versions set none and ignore them.
@@ -40,6 +39,12 @@ var takesCommits = new(uint64(flagTakesCommits))
 // Beyond maxCommitTurns in a tick, the Clock holds the newest Commit back until the next tick: the next
 // entries usually arrive sooner. Only follower fetches notice the delay.
 type commitNotifier struct {
+	raft      *raftNode
+	log       *replicaLog
+	members   *members
+	retention *retention
+	out       *outbox
+
 	prompt bool              // never hold a Commit back
 	turns  int               // turns in this tick that have sent a Commit
 	kept   []*raftpb.Message // the empty MsgApps of this turn
@@ -54,26 +59,15 @@ type commitNotifier struct {
 // of a node, causes far fewer.
 const maxCommitTurns = 10
 
-// send queues a Raft message for a peer, or keeps it if it is an empty append or an append for a witness.
-func (c *Core) send(m *raftpb.Message) {
-	switch kind := m.GetType(); {
-	case kind == raftpb.MsgHeartbeatResp && len(m.GetContext()) > 0: // to the heartbeat of followCommit
-		return
-	case kind == raftpb.MsgHeartbeatResp && !c.caughtUp.announced && c.caughtUp.term < m.GetTerm():
-		m.Vote = new(uint64(flagAwaitsAppend))
-	case IsWitness(m.GetTo()) && fromLeader(kind) && kind != raftpb.MsgHeartbeat:
-		c.sendWitness(m)
-		return
-	case kind == raftpb.MsgApp:
-		c.attachAge(m)
-		k := &c.commitNotifier
-		k.kept = slices.DeleteFunc(k.kept, func(old *raftpb.Message) bool { return old.GetTo() == m.GetTo() })
-		if len(m.GetEntries()) == 0 && m.GetIndex() >= c.last { // otherwise it probes the follower's log
-			k.kept = append(k.kept, m)
-			return
-		}
+// keeps reports whether a MsgApp is empty, and is kept until the end of the turn. Any MsgApp replaces the one
+// that is kept for its follower.
+func (k *commitNotifier) keeps(m *raftpb.Message) bool {
+	k.kept = slices.DeleteFunc(k.kept, func(old *raftpb.Message) bool { return old.GetTo() == m.GetTo() })
+	if len(m.GetEntries()) > 0 || m.GetIndex() < k.log.last { // The second probes the follower's log.
+		return false
 	}
-	c.effects().Send = append(c.effects().Send, m)
+	k.kept = append(k.kept, m)
+	return true
 }
 
 // noteResponse keeps takers up to date. Raft answers the response to a heartbeat with an empty MsgApp if
@@ -85,7 +79,7 @@ func (k *commitNotifier) noteResponse(m *raftpb.Message) {
 			k.takers = append(slices.Clip(k.takers), m.GetFrom())
 		}
 	case kind == raftpb.MsgAppResp, kind == raftpb.MsgHeartbeatResp:
-		k.probe(m.GetFrom())
+		k.dropTaker(m.GetFrom())
 	}
 }
 
@@ -95,22 +89,39 @@ func isPlainAcknowledgement(m *raftpb.Message) bool {
 		m.GetVote()&(flagTakesCommits|flagWakesLeader) == flagTakesCommits
 }
 
-// probe has empty appends sent to a follower until it acknowledges one.
-func (k *commitNotifier) probe(replica uint64) {
+// dropTaker has empty appends sent to a follower until it acknowledges one.
+func (k *commitNotifier) dropTaker(replica uint64) {
 	if at := slices.Index(k.takers, replica); at >= 0 {
 		k.takers = slices.Concat(k.takers[:at], k.takers[at+1:])
 	}
 }
 
-// flushCommits sends or replaces the empty appends at the end of a turn.
-func (c *Core) flushCommits() {
-	k := &c.commitNotifier
+// probe makes a leader find out how much of its log a follower has.
+func (k *commitNotifier) probe(replica uint64) {
+	k.raft.ReportUnreachable(replica)
+	k.dropTaker(replica)
+}
+
+// sendHeartbeat tells one replica who the leader is; raft has no call for that. The replica may have
+// restarted unnoticed and lost its commit index. It is therefore reported as unreachable, which makes raft
+// send it an append even though its log is complete.
+func (k *commitNotifier) sendHeartbeat(replica uint64) {
+	k.raft.dirty = true
+	k.probe(replica)
+	m := newMessage(raftpb.MsgHeartbeat, k.raft.replica, replica, k.raft.term)
+	m.Commit = new(min(k.raft.progressOf(replica).Match, k.log.hard.Commit))
+	k.out.send(m)
+}
+
+// flush sends or replaces the empty appends at the end of a turn. isSteady is false while leadership or
+// membership is changing.
+func (k *commitNotifier) flush(isSteady bool) {
 	if len(k.kept) == 0 {
 		return
 	}
-	out, steady := c.effects(), c.leading && !c.changing() && !c.transferring()
+	out := k.out.effects()
 	replaced := slices.DeleteFunc(k.kept, func(m *raftpb.Message) bool {
-		probes := !steady || !slices.Contains(k.takers, m.GetTo())
+		probes := !isSteady || !slices.Contains(k.takers, m.GetTo())
 		if probes {
 			out.Send = append(out.Send, m)
 		}
@@ -118,7 +129,7 @@ func (c *Core) flushCommits() {
 	})
 	if len(replaced) > 0 {
 		k.turns++
-		out.Commit, out.CommitTo = c.commit(), k.takers // A held Commit replaces the one before, so all get it.
+		out.Commit, out.CommitTo = k.commit(), k.takers // A held Commit replaces the one before, so all get it.
 		out.HoldCommit = !k.prompt && k.turns > maxCommitTurns
 		if !out.HoldCommit && len(replaced) < len(k.takers) {
 			out.CommitTo = make([]uint64, len(replaced))
@@ -130,15 +141,26 @@ func (c *Core) flushCommits() {
 	k.kept = emptied(replaced)
 }
 
-func (c *Core) commit() Commit { return Commit{Term: c.term, Index: c.hard.Commit, Old: c.ages.old} }
+func (k *commitNotifier) commit() Commit {
+	return Commit{Term: k.raft.term, Index: k.log.hard.Commit, Old: k.retention.old}
+}
+
+// tellAll sends a Commit to all reachable members, so that their entries age. Older versions ignore it.
+func (k *commitNotifier) tellAll() {
+	out := k.out.effects()
+	out.Commit, out.HoldCommit = k.commit(), false
+	out.CommitTo = slices.DeleteFunc(k.members.all(), func(id uint64) bool {
+		return id == k.raft.replica || !k.members.reachable(id)
+	})
+}
 
 // StepCommit processes a Commit from a peer.
 func (c *Core) StepCommit(m Commit) {
 	if k := &c.commitNotifier; m.Term > k.newest.Term || m.Term == k.newest.Term && m.Index > k.newest.Index {
 		k.newest = m
 	}
-	if m.Term >= c.term {
-		c.ageTo(m.Old)
+	if m.Term >= c.raft.term {
+		c.retention.ageTo(m.Old)
 	}
 }
 
@@ -153,17 +175,17 @@ func (c *Core) StepCommit(m Commit) {
 // given up on its leader ignores a Commit.
 func (c *Core) followCommit() {
 	m := c.commitNotifier.newest
-	index := min(m.Index, c.last)
-	if index <= c.hard.Commit || m.Term != c.term || m.Term != c.election.lastTerm || c.leading ||
-		c.leader == raft.None {
+	index := min(m.Index, c.log.last)
+	if index <= c.log.hard.Commit || m.Term != c.raft.term || m.Term != c.log.lastTerm || c.raft.leading ||
+		!c.raft.hasLeader() {
 		return
 	}
-	beat := &localMessage{kind: raftpb.MsgHeartbeat, from: c.leader, term: c.term, commit: index}
+	beat := &localMessage{kind: raftpb.MsgHeartbeat, from: c.raft.leader, term: c.raft.term, commit: index}
 	beat.Type, beat.From, beat.Term, beat.Commit = &beat.kind, &beat.from, &beat.term, &beat.commit
 	beat.Context = noResponse
-	c.stepRaft(&beat.Message)
+	c.raft.step(&beat.Message)
 	c.drainReady()
-	c.heardLeader()
+	c.quiescence.heardLeader()
 }
 
 // localMessage is a message together with what its fields point to, in one allocation.

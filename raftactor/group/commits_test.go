@@ -17,7 +17,7 @@ func TestCommitsGoAlongWithEntries(t *testing.T) {
 		leader := c.replica(1).core
 		leader.commitNotifier.prompt = prompt
 		c.write(proposals, 10)
-		if got := int(leader.last - c.replica(2).core.applied); got != want.behind {
+		if got := int(leader.log.last - c.replica(2).core.log.applied); got != want.behind {
 			t.Errorf("prompt %t: a follower is %d behind, want %d", prompt, got, want.behind)
 		}
 		for kind, want := range map[raftpb.MessageType]int{
@@ -37,28 +37,28 @@ func TestCommitWaitsForTheEntriesThatItHasOvertaken(t *testing.T) {
 	leader, late := c.replica(1), c.replica(3)
 	c.deaf = late.id
 	c.write(2, 10)
-	before := late.core.applied
+	before := late.core.log.applied
 	for _, m := range c.lost {
 		if m.GetType() == msgCommit {
 			late.step(m)
 			late.run()
 		}
 	}
-	if late.core.hard.Commit != before {
-		t.Fatalf("got commit index %d without the entries, want %d", late.core.hard.Commit, before)
+	if late.core.log.hard.Commit != before {
+		t.Fatalf("got commit index %d without the entries, want %d", late.core.log.hard.Commit, before)
 	}
 	for _, m := range c.lost {
 		if m.GetType() == raftpb.MsgApp {
 			late.step(m)
 			late.run()
 			late.storage()
-			if late.core.applied != late.core.last {
-				t.Fatalf("got %d applied, want %d", late.core.applied, late.core.last)
+			if late.core.log.applied != late.core.log.last {
+				t.Fatalf("got %d applied, want %d", late.core.log.applied, late.core.log.last)
 			}
 		}
 	}
-	if late.core.applied != leader.core.last {
-		t.Fatalf("got %d applied, want %d", late.core.applied, leader.core.last)
+	if late.core.log.applied != leader.core.log.last {
+		t.Fatalf("got %d applied, want %d", late.core.log.applied, leader.core.log.last)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestCommitWaitsForTheEntriesThatItHasOvertaken(t *testing.T) {
 func TestCommitDoesNotCoverTheEntriesOfADeposedLeader(t *testing.T) {
 	c := quiescentThree(t)
 	follower := c.replica(3)
-	term, last := follower.core.term, follower.core.last
+	term, last := follower.core.raft.term, follower.core.log.last
 	follower.step(&raftpb.Message{
 		Type: raftpb.MsgApp.Enum(), From: new(uint64(1)), To: &follower.id, Term: &term, Index: &last, LogTerm: &term,
 		Entries: []*raftpb.Entry{{Term: &term, Index: new(last + 1), Data: []byte("0:never committed")}},
@@ -77,7 +77,7 @@ func TestCommitDoesNotCoverTheEntriesOfADeposedLeader(t *testing.T) {
 	follower.core.StepCommit(Commit{Term: term + 1, Index: last + 1})
 	follower.run()
 	follower.storage()
-	if follower.core.last != last+1 || follower.core.leader != 2 || follower.core.hard.Commit != last {
+	if follower.core.log.last != last+1 || follower.core.raft.leader != 2 || follower.core.log.hard.Commit != last {
 		t.Fatalf("want replica 3 to follow 2, with entry %d uncommitted:\n%s", last+1, c.describe())
 	}
 }
@@ -90,8 +90,8 @@ func TestFollowerOfAnOlderVersionGetsAppendsAndHeartbeats(t *testing.T) {
 	c.write(2, 10)
 	c.wantAllApplied()
 	c.rest()
-	if got := c.sent(raftpb.MsgHeartbeat); got < 2*2 || older.core.ages.old != older.core.last {
-		t.Errorf("got %d heartbeats, and entries that are old up to %d of %d", got, older.core.ages.old, older.core.last)
+	if got := c.sent(raftpb.MsgHeartbeat); got < 2*2 || older.core.retention.old != older.core.log.last {
+		t.Errorf("got %d heartbeats, and entries that are old up to %d of %d", got, older.core.retention.old, older.core.log.last)
 	}
 
 	older.older = false

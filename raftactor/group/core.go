@@ -6,8 +6,6 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
-	"github.com/chronik-go/chronik/raftactor/applier"
-	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -61,7 +59,6 @@ type CoreConfig struct {
 // has no clock, starts no goroutine, and is not safe for concurrent use.
 //
 //	in                        out
-//	Campaign                  a vote to the WAL, vote requests to peers
 //	Propose                   appends to the WAL and to peers, rejections
 //	Step (from a peer)        appends, messages to peers, the start of a snapshot transfer
 //	NodeChanged (by links)    vote requests, leader changes, ISR changes
@@ -84,106 +81,29 @@ type CoreConfig struct {
 //	elected    yes      nil       ErrNotLeader   first entry of the term is applied → ready; or role lost
 //	ready      yes      set       prepared       role or term lost → follower
 type Core struct {
-	group       wal.GroupID
-	replica     uint64
-	incarnation uint32
-	unreadable  bool
-	damage      func(group wal.GroupID, replica uint64) bool
-
-	node *raft.RawNode
-	tail logtail.Tail
-	ages ages
-
-	// out collects new effects, while given is being carried out by the caller. Both come from effectsPool
-	// and are nil when unused.
-	out, given *Effects
-
-	// The role according to raft's latest Ready. dirty is set when raft may have another Ready.
-	leader  uint64
-	term    uint64
-	leading bool
-	dirty   bool
-
-	// The members of the group, and the nodes that hold them.
-	members          Membership
-	nodeOf           func(replica uint64) int32
-	alive            func(node int32) bool
-	leaving          func(node int32) bool
-	inMaintenance    func(node int32) bool
-	probation        func(group wal.GroupID, replica uint64) bool
-	successors       *RoundRobin
-	health           memberHealth
-	election         election
-	abstention       *abstention
-	skip             Skip
-	defersLoss       bool
-	skipped          bool // until the actor has logged it
-	reportSkip       ReportSkip
-	want             wanted
-	isr              isr
-	commitNotifier   commitNotifier
-	transfer         transfer
-	snapshotTransfer snapshotTransfer
-	caughtUp         caughtUp
-	lowDisk          lowDisk
-	offlineReplicas  offlineReplicas
-	witnesses        *witnessReplication // nil unless this replica leads a group with witnesses
-	silence          int                 // ticks since a witness has heard from its leader
-
-	// The log. applied <= handed <= last. Entries up to handed have been given to the applier.
-	last, handed, applied uint64
-	hard, written         wal.HardState // as raft has it, and as the WAL has been told
-	sequence              uint64        // of the newest append
-	appends               queue[pendingAppend]
-	applies               queue[pendingApply]
-
-	// Proposals. waiters are those not handed over, ordered by index; all belong to the present term.
-	preparer        applier.Preparer
-	leadSent        uint64    // the term that the machine has been asked to lead
-	offered         []Propose // proposals that are not prepared yet
-	prepared        queue[prepared]
-	preparedBytes   int64
-	pinsMuch        bool      // see Propose.PinsMuch; of any entry after handed
-	entriesPrepared int       // of prepared, those that become entries
-	sums            []wal.Sum // of the current proposals, see stepProposal
-	waiters         queue[applier.Waiter]
-	minISRWaiters   []minISRWaiter // usually nil
-	pending         load
-	blocked         queue[blockedProposal] // proposals under backpressure
-
+	group     wal.GroupID
+	replica   uint64
+	now       uint64 // in ticks of the Clock
 	announced LeaderChanged
 
-	// Time, in ticks of the Clock; see quiescence.go.
-	now       uint64
-	activeAt  uint64 // when entries were last committed, applied or acknowledged
-	wait      wait
-	awake     bool
-	idleTicks int // ticks since the last call of wake
-}
-
-// pendingAppend is a WAL append that is not durable yet. responses are the messages that raft receives or
-// sends once this append and all earlier ones are durable.
-type pendingAppend struct {
-	token     uint64
-	entries   []*raftpb.Entry
-	installed *Installed // a snapshot that replaces all earlier entries, or nil
-	responses []*raftpb.Message
-}
-
-// pendingApply is a range of entries that the applier has received and not confirmed.
-type pendingApply struct {
-	index    uint64
-	last     uint64 // term of the last entry
-	response *raftpb.Message
-	term     uint64 // of this replica at the time
-	own      load   // proposals of that term among the entries
-	isSilent bool
-}
-
-// load is a number of proposals and their bytes.
-type load struct {
-	count int
-	bytes int64
+	// The parts. Each refers only to parts above it, and none to the Core.
+	out              outbox
+	raft             raftNode
+	log              replicaLog
+	members          members
+	caughtUp         caughtUp
+	lowDisk          lowDisk
+	election         election
+	abstention       abstention
+	quiescence       quiescence
+	proposals        proposals
+	snapshotTransfer snapshotTransfer
+	retention        retention
+	commitNotifier   commitNotifier
+	witnesses        witnessReplication
+	isr              isr
+	transfer         transfer
+	reconfiguration  reconfiguration
 }
 
 // NewCore starts raft from the durable state of a group. It returns a *StateError if that state is
@@ -194,17 +114,20 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 		return nil, err
 	}
 	c := &Core{
-		group: config.Group, replica: config.Replica, incarnation: config.Incarnation, tail: t,
-		term: hard.Term, members: membershipOf(state.Checkpoint.Index, t.InitialConf()), last: t.Last(),
-		nodeOf: config.NodeOf, alive: config.Alive,
-		leaving: config.Leaving, inMaintenance: config.InMaintenance, successors: config.Successors,
-		handed: state.Checkpoint.Index, applied: state.Checkpoint.Index, hard: hard, written: state.Hard,
-		commitNotifier: commitNotifier{prompt: config.Prompt}, dirty: true, ages: ages{local: t.Last()},
+		group: config.Group, replica: config.Replica,
+		raft: raftNode{replica: config.Replica, unreadable: config.Unreadable, term: hard.Term, dirty: true},
+		log: replicaLog{
+			group: config.Group, incarnation: config.Incarnation, tail: t, hard: hard, written: state.Hard,
+			handed: state.Checkpoint.Index, applied: state.Checkpoint.Index, appliedTerm: t.PrevTerm(),
+		},
+		members: newMembers(config, membershipOf(state.Checkpoint.Index, t.InitialConf())),
+		lowDisk: lowDisk{refuses: config.Refuses},
 	}
-	c.complete(config)
-	c.resumeAbstention(state)
-	c.node, err = raft.NewRawNode(&raft.Config{
-		ID: config.Replica, Storage: &c.tail, Applied: c.applied, Logger: config.Log,
+	c.log.last, c.log.lastTerm = t.End()
+	c.connectParts(config)
+	c.abstention.resume(state)
+	c.raft.RawNode, err = raft.NewRawNode(&raft.Config{
+		ID: config.Replica, Storage: &c.log.tail, Applied: c.log.applied, Logger: config.Log,
 		ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks, PreVote: true, CheckQuorum: true,
 		AsyncStorageWrites: true, StepDownOnRemoval: true, DisableProposalForwarding: true,
 		MaxSizePerMsg: maxMessageBytes, MaxCommittedSizePerReady: maxApplyingBytes, MaxInflightMsgs: maxInflight,
@@ -212,62 +135,59 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start raft group %d: %w", config.Group, err)
 	}
-	c.tail.Started()
+	c.log.tail.Started()
 	return c, nil
 }
 
-// complete fills in the defaults.
-func (c *Core) complete(config CoreConfig) {
-	if c.nodeOf == nil {
-		c.nodeOf = func(replica uint64) int32 { return int32(replica) }
+// connectParts gives each part the lower ones that it needs.
+func (c *Core) connectParts(config CoreConfig) {
+	node, log, members, out := &c.raft, &c.log, &c.members, &c.out
+	c.election = election{raft: node, log: log, members: members, out: out}
+	c.abstention = abstention{
+		raft: node, log: log, members: members, out: out,
+		skip: config.Skip, reportSkip: config.ReportSkip, defersLoss: config.DefersLoss,
 	}
-	if c.alive == nil {
-		c.alive = func(int32) bool { return true }
+	c.quiescence = quiescence{raft: node, log: log, members: members, out: out}
+	c.proposals = proposals{raft: node, log: log, members: members, out: out}
+	c.snapshotTransfer = snapshotTransfer{raft: node, log: log, members: members}
+	c.retention = retention{raft: node, log: log, members: members, local: log.last}
+	c.commitNotifier = commitNotifier{
+		raft: node, log: log, members: members, retention: &c.retention, out: out, prompt: config.Prompt,
 	}
-	if c.leaving == nil {
-		c.leaving = func(int32) bool { return false }
-	}
+	c.witnesses = witnessReplication{raft: node, log: log, members: members, retention: &c.retention, out: out}
+	c.isr = isr{raft: node, log: log, members: members, witnesses: &c.witnesses, out: out}
+	c.transfer = transfer{raft: node, members: members, isr: &c.isr, out: out, successors: config.Successors}
+	c.reconfiguration = reconfiguration{raft: node, log: log, members: members, isr: &c.isr}
 	if config.Want != nil {
-		c.want.Want, c.want.open = *config.Want, true
+		members.want, c.reconfiguration.open = *config.Want, true
 	}
-	c.health.grade = config.Grade
-	c.health.ignored = c.stalledMembers()
-	c.probation, c.damage = config.OnProbation, config.NeedsRepair
-	c.unreadable, c.skip, c.defersLoss = config.Unreadable, config.Skip, config.DefersLoss
-	c.lowDisk.refuses, c.reportSkip = config.Refuses, config.ReportSkip
-	c.tail.SetBudget(config.Tails)
-	c.tail.SnapshotFunc = c.snapshot
-	_, c.election.lastTerm = c.tail.End()
-	c.caughtUp.appliedTerm = c.tail.PrevTerm()
-}
-
-// Campaign makes the replica a candidate now, without waiting for the election timeout.
-func (c *Core) Campaign() {
-	if c.neverLeads() {
-		return
-	}
-	c.dirty = true
-	c.ignore(c.node.Campaign())
+	log.tail.SetBudget(config.Tails)
+	log.tail.SnapshotFunc = c.snapshotTransfer.snapshot
 }
 
 // Tick advances raft's clock. It is called once for each tick in which the core is Awake.
 func (c *Core) Tick() {
-	c.dirty = true
-	c.idleTicks++
-	c.tickWait()
-	if c.tickHoles(); c.neverLeads() {
+	c.raft.dirty = true
+	c.quiescence.tick()
+	if c.tickHoles(); c.raft.neverLeads() {
 		c.tickWitness()
 		return
 	}
-	c.dirty = true
-	c.node.Tick()
-	c.tickWitnessReplication()
-	c.tickElection()
-	c.tickBlocked()
-	c.tickTransfer()
+	c.raft.dirty = true
+	c.raft.Tick()
+	c.witnesses.tick()
+	c.election.tick(c.quiescence.idleTicks)
+	c.proposals.tick()
+	if timedOut := c.transfer.tick(); !timedOut { // Waiting proposals are served before the next attempt.
+		c.maybeHandOver()
+	}
 	c.tickHealth()
-	c.tickMembers()
-	c.tickSnapshotTransfer()
+	if c.raft.leading {
+		c.isr.tick(c.now)
+		c.isr.update(c.now)
+		c.maybeChangeMembers()
+	}
+	c.snapshotTransfer.tick()
 	c.tickLowDisk()
 }
 
@@ -275,22 +195,19 @@ func (c *Core) Tick() {
 // which is safe because the network may drop any message.
 func (c *Core) Step(m *raftpb.Message) {
 	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) ||
-		c.ignores(m) || !c.offlineReplicas.accept(m) {
-		return
-	}
-	if c.isRewritten() {
+		c.members.ignores(m) || !c.members.offline.accept(m) || c.log.isRewritten() {
 		return
 	}
 	if m.GetType() == raftpb.MsgPreVote {
-		c.maybeOffer(m)
+		c.abstention.maybeOffer(m)
 	}
 	if c.abstainsFrom(m) {
 		return
 	}
-	if c.wakes(m) {
-		c.wake()
+	if c.quiescence.wakes(m, c.abstention.active) {
+		c.quiescence.wake()
 	}
-	if m.GetTerm() >= c.term {
+	if m.GetTerm() >= c.raft.term {
 		c.noteSender(m)
 	}
 	if m.GetType() == raftpb.MsgApp {
@@ -298,28 +215,37 @@ func (c *Core) Step(m *raftpb.Message) {
 			return
 		}
 	}
-	c.dirty = true
-	c.noteShortLog(m)
-	if m.GetType() == raftpb.MsgApp && c.isWitness() { // The leader should have sent no data.
+	c.raft.dirty = true
+	if c.members.noteShortLog(m, c.log.end()) {
+		c.updateIgnored()
+	}
+	if m.GetType() == raftpb.MsgApp && c.raft.isWitness() { // The leader should have sent no data.
 		m.Entries = withoutData(m.GetEntries())
 	}
 	switch m.GetType() {
 	case raftpb.MsgTimeoutNow:
-		c.stepTimeoutNow(m)
+		c.election.stepTimeoutNow(m)
 	case msgOffer:
-		c.takeOffer(logEnd{m.GetLogTerm(), m.GetIndex()}, m.GetEntries())
+		c.takeOffer(endIn(m), m.GetEntries())
 	case raftpb.MsgSnap:
 		c.stepSnapshot(m)
 	case raftpb.MsgSnapStatus:
-		c.node.ReportSnapshot(m.GetFrom(), raft.SnapshotFailure)
+		c.raft.ReportSnapshot(m.GetFrom(), raft.SnapshotFailure)
 	case raftpb.MsgPreVote, raftpb.MsgVote:
 		c.stepVote(m)
 	default:
-		c.stepRaft(m)
-		c.noteVoteRejection(m)
+		c.raft.step(m)
+		c.election.noteVoteRejection(m)
 		c.learnCommitted(m)
-		c.noteCommit(m)
-		c.noteAcknowledgement(m)
+		if m.GetType() == raftpb.MsgApp {
+			c.caughtUp.await(m.GetTerm(), m.GetCommit())
+		}
+		if c.raft.leading && m.GetType() == raftpb.MsgAppResp {
+			// A membership change may wait for this replica to catch up, or for acknowledgements of a probe.
+			if c.isr.noteAcknowledgement(m.GetFrom(), c.now) || c.reconfiguration.probe != 0 {
+				c.maybeChangeMembers()
+			}
+		}
 	}
 }
 
@@ -327,42 +253,26 @@ func (c *Core) Step(m *raftpb.Message) {
 func (c *Core) noteSender(m *raftpb.Message) {
 	switch {
 	case fromLeader(m.GetType()):
-		c.heardLeader()
-		c.followAge(m)
-	case c.leading:
+		c.quiescence.heardLeader()
+		c.retention.followAge(m)
+	case c.raft.leading:
 		if m.GetType() == raftpb.MsgHeartbeatResp && m.GetVote()&flagAwaitsAppend != 0 {
-			c.probe(m.GetFrom())
+			c.commitNotifier.probe(m.GetFrom())
 		}
 		c.commitNotifier.noteResponse(m)
-		c.noteActivity()
+		c.retention.noteActivity(c.now)
 	}
 }
 
 // Unreachable reports to raft that a message to a replica was dropped, so that a leader probes that
 // follower's log again.
 func (c *Core) Unreachable(replica uint64) {
-	c.dirty = true
-	if c.leading && c.reachable(replica) {
-		c.wake()
+	c.raft.dirty = true
+	if c.raft.leading && c.members.reachable(replica) {
+		c.quiescence.wake()
 	}
-	c.probe(replica)
-}
-
-// probe makes a leader find out how much of its log a follower has.
-func (c *Core) probe(replica uint64) {
-	c.node.ReportUnreachable(replica)
 	c.commitNotifier.probe(replica)
 }
-
-// stepRaft passes a message to raft. The next drainReady processes raft's output.
-func (c *Core) stepRaft(m *raftpb.Message) {
-	c.dirty = true
-	c.ignore(c.node.Step(m))
-}
-
-// ignore drops raft's error for a message. Raft reports messages that it could not use (a vote when it is not
-// promotable, a response of a former member), and treats them as lost.
-func (c *Core) ignore(error) {}
 
 // fromPeer reports whether a peer may send messages of type t. Proposals and leadership transfer requests are
 // local calls and are not forwarded. MsgSnapStatus is a local message in etcd raft, but here a follower sends

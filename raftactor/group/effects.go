@@ -1,6 +1,7 @@
 package group
 
 import (
+	"slices"
 	"sync"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -54,18 +55,65 @@ type Answer struct {
 // effectsPool recycles Effects, so that ten thousand idle groups hold none.
 var effectsPool = sync.Pool{New: func() any { return new(Effects) }}
 
-// effects returns c.out, taking it from the pool on first use.
-func (c *Core) effects() *Effects {
-	if c.out == nil {
-		c.out = effectsPool.Get().(*Effects)
-	}
-	return c.out
+// outbox collects the effects of the core. The effects that the caller is carrying out never change, and an
+// idle outbox holds no memory: both fields come from effectsPool, and are nil when unused.
+type outbox struct {
+	next  *Effects // collects new effects
+	given *Effects // is being carried out by the caller
 }
 
+// effects returns the effects that are being collected.
+func (o *outbox) effects() *Effects {
+	if o.next == nil {
+		o.next = effectsPool.Get().(*Effects)
+	}
+	return o.next
+}
+
+// send sends a message to a peer.
+func (o *outbox) send(m *raftpb.Message) { o.effects().Send = append(o.effects().Send, m) }
+
 // tell answers a proposer.
-func (c *Core) tell(who kit.Address, answer Proposed) {
-	out := c.effects()
-	out.Answers = append(out.Answers, Answer{who, answer})
+func (o *outbox) tell(w applier.Waiter, result any, err error) {
+	answer := Answer{w.ReplyTo, Proposed{Token: w.Token, Result: result, Err: err}}
+	o.effects().Answers = append(o.effects().Answers, answer)
+}
+
+// refuse answers a proposal that has had no effect.
+func (o *outbox) refuse(p *Propose, err error) {
+	o.tell(applier.Waiter{ReplyTo: p.ReplyTo, Token: p.Token}, nil, err)
+}
+
+// dropRepeatedHeartbeats leaves one heartbeat for each follower in the effects.
+func (o *outbox) dropRepeatedHeartbeats() {
+	if o.next == nil {
+		return
+	}
+	var served []uint64
+	o.next.Send = slices.DeleteFunc(o.next.Send, func(m *raftpb.Message) bool {
+		if m.GetType() != raftpb.MsgHeartbeat {
+			return false
+		}
+		repeated := slices.Contains(served, m.GetTo())
+		served = append(served, m.GetTo())
+		return repeated
+	})
+}
+
+// abandon takes back the answers that the caller has not sent, and fails the waiters that have not reached
+// the applier.
+func (o *outbox) abandon(err error) {
+	out := o.effects()
+	if undone := o.given; undone != nil {
+		out.Applies = append(out.Applies, undone.Applies...)
+		out.Answers = append(out.Answers, undone.Answers...)
+		out.Transferred = append(out.Transferred, undone.Transferred...)
+	}
+	for _, apply := range out.Applies {
+		for _, w := range apply.Waiters {
+			o.tell(w, nil, err)
+		}
+	}
 }
 
 // reset empties the effects and keeps a little room.

@@ -36,7 +36,7 @@ func TestEffectsThatAreNotDoneAreAbandoned(t *testing.T) {
 		s.Done()
 		s.Appended(a.Token)
 	}
-	s.preparer = nil
+	s.proposals.preparer = nil
 	s.Propose([]Propose{{Request: []byte("refused"), Token: 2}})
 	e := s.Effects()
 	if len(e.Applies) != 1 || len(e.Answers) != 1 {

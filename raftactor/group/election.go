@@ -1,6 +1,7 @@
 package group
 
 import (
+	"math/bits"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -32,6 +33,11 @@ import (
 //	                                    raft would wait for one to two seconds
 //	votes are split again               the delay between the ranks doubles each time: the links may be slow
 type election struct {
+	raft    *raftNode
+	log     *replicaLog
+	members *members
+	out     *outbox
+
 	campaignIn    int             // ticks until the next campaign; 0: at once
 	scheduled     bool            // campaignIn has been set since the leader was lost
 	holdOff       int             // ticks during which vote requests do not advance the campaign
@@ -42,7 +48,6 @@ type election struct {
 	// transfer is a MsgTimeoutNow that raft would have ignored, and transferTicks its age.
 	transfer      *raftpb.Message
 	transferTicks int
-	lastTerm      uint64 // term of the last entry of the log
 	// rejectedBy are the replicas whose vote this candidate will not get in rejectedTerm. They rejected it,
 	// or their node went down and the request or response may be lost.
 	rejectedBy   []uint64
@@ -64,297 +69,120 @@ const (
 	deferVoteTicks = 3
 )
 
-// NodeChanged tells the core that CoreConfig.Alive has changed for a node.
-func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
-
-// RaiseTerm handles the message RaiseTerm. The followers learn the term when the leader campaigns.
-func (c *Core) RaiseTerm(to uint64) {
-	if c.drainReady(); !c.leading || c.term >= to {
-		return
+// maybeCampaign starts a campaign if one is due. It is called for every Effects, because raft may decline,
+// for instance while a committed membership change is not applied.
+func (c *Core) maybeCampaign() {
+	if c.election.retryTransfer() {
+		c.drainReady()
 	}
-	c.enterTerm(to)
-}
-
-// enterTerm makes this replica a follower without a leader in a higher term. Raft takes one from any message
-// (Raft §5.1), so the replica sends one to itself.
-func (c *Core) enterTerm(to uint64) {
-	c.wake()
-	c.stepRaft(&raftpb.Message{
-		Type: raftpb.MsgHeartbeatResp.Enum(), From: new(c.replica), To: new(c.replica), Term: &to,
-	})
-	c.drainReady()
-}
-
-// linkChanged handles a link event. A node whose link went down counts as failed even if the link is up
-// again: a leader on it may not have survived, and a quiescent follower would never find out. A leader that
-// did survive reasserts itself when it gets a vote request or is woken.
-func (c *Core) linkChanged(node int32, up bool) {
-	c.drainReady() // a message of this turn may have changed who leads
-	known := c.members.all()
-	if c.leader != raft.None && !slices.Contains(known, c.leader) { // a replica that joins knows no members
-		known = append(known, c.leader)
-	}
-	for _, id := range known {
-		if id != c.replica && c.nodeOf(id) == node {
-			if !up {
-				delete(c.offlineReplicas, id) // the node repeats its offline notices when it is back
-			}
-			c.replicaChanged(id, up)
-		}
-	}
-	c.updateIgnored()
-}
-
-func (c *Core) replicaChanged(id uint64, up bool) {
-	c.dirty = true
-	c.want.probe = 0 // the replica may have lost its disk since it acknowledged the probe
-	if c.leading && c.wants() {
-		c.wake() // a change of the voters that waited for this replica may be possible now
-	}
-	c.awaitResponse(id, up)
-	switch {
-	case c.leading && up:
-		c.sendHeartbeat(id)
-	case c.leading:
-		c.probe(id)
-		c.node.ReportSnapshot(id, raft.SnapshotFailure)
-	case !up:
-		c.markRejected(id, c.node.BasicStatus().GetTerm())
-		if id == c.leader {
-			c.forgetLeader()
-		}
-	case c.leader == raft.None && !c.members.votes(c.replica):
-		// A learner never campaigns, so a quiescent leader would not notice that the learner has forgotten
-		// it.
-		c.wakeLeader(id)
-	}
-	c.updateISR()
-	c.campaignSooner()
-}
-
-// campaignSooner cuts the wait for the next campaign to what this replica's rank requires, unless it has
-// voted for a candidate that is still reachable.
-func (c *Core) campaignSooner() {
-	e := &c.election
-	if e.votedFor == 0 || !c.reachable(e.votedFor) {
-		e.votedFor, e.campaignIn = 0, min(e.campaignIn, c.campaignRank()*campaignTicks)
-	}
-}
-
-// forgetLeader makes raft forget a failed leader, and then processes the deferred vote request.
-func (c *Core) forgetLeader() {
-	c.ignore(c.node.ForgetLeader())
-	c.drainReady()
-	if m := c.election.deferredVote; m != nil {
-		c.election.deferredVote = nil
-		c.stepVote(m)
-	}
-}
-
-// sendHeartbeat tells one replica who the leader is; raft has no call for that. The replica may have
-// restarted unnoticed and lost its commit index. It is therefore reported as unreachable, which makes raft
-// send it an append even though its log is complete.
-func (c *Core) sendHeartbeat(replica uint64) {
-	c.dirty = true
-	c.probe(replica)
-	match := uint64(0)
-	if p, found := c.node.Status().Progress[replica]; found {
-		match = p.Match
-	}
-	c.effects().Send = append(c.effects().Send, &raftpb.Message{
-		Type: raftpb.MsgHeartbeat.Enum(), From: new(c.replica), To: &replica, Term: new(c.term),
-		Commit: new(min(match, c.hard.Commit)),
-	})
-}
-
-// stepVote handles MsgPreVote and MsgVote as the table at election describes.
-func (c *Core) stepVote(m *raftpb.Message) {
-	if c.leading && m.GetType() == raftpb.MsgPreVote && !isTransfer(m) && c.members.quorum(c.reachable) {
-		c.sendHeartbeat(m.GetFrom())
-		return
-	}
-	if m.GetFrom() == c.leader || c.leader != raft.None && !c.connected(c.leader) {
-		c.endLease()
-	}
-	leader := c.leader
-	c.stepRaft(m)
-	c.warnLeader(leader, m)
-	switch {
-	case c.leader != raft.None && m.GetType() == raftpb.MsgPreVote:
-		c.election.deferredVote, c.election.deferredTicks = m, 0
-	case c.hasNewerLog(m):
-		if c.election.holdOff == 0 {
-			c.campaignSooner()
-		}
-	case c.hasVotedFor(m):
-		c.election.scheduled, c.election.campaignIn, c.election.votedFor = true, electionTicks, m.GetFrom()
-	default: // it may win
-		c.election.campaignIn, c.election.holdOff = max(c.election.campaignIn, campaignTicks), campaignTicks
-	}
-}
-
-// hasNewerLog reports whether the log of this replica is newer than that of the candidate that has sent m.
-func (c *Core) hasNewerLog(m *raftpb.Message) bool {
-	return m.GetLogTerm() < c.election.lastTerm || m.GetLogTerm() == c.election.lastTerm && m.GetIndex() < c.last
-}
-
-// warnLeader wakes a reachable leader when another replica campaigns, which may be partitioned from the
-// leader alone. The campaign has woken the followers. If the leader stayed quiescent, they would time out and
-// elect another, while the old leader kept serving the group.
-func (c *Core) warnLeader(leader uint64, m *raftpb.Message) {
-	if leader != raft.None && !c.leading && !isTransfer(m) && c.reachable(leader) {
-		c.wakeLeader(leader)
-	}
-}
-
-// wakeLeader wakes a replica that may be the leader, by repeating an old acknowledgement. If that carries a
-// newer term, the leader steps down. A follower stays quiescent, because it would otherwise time out on its
-// quiescent leader.
-func (c *Core) wakeLeader(replica uint64) {
-	c.effects().Send = append(c.effects().Send, &raftpb.Message{
-		Type: raftpb.MsgAppResp.Enum(), From: new(c.replica), To: &replica,
-		Term: new(c.node.BasicStatus().GetTerm()), Index: new(min(c.applied, c.tail.Last())),
-		Vote: new(uint64(flagTakesCommits | flagWakesLeader)),
-	})
-}
-
-// hasVotedFor reports whether this replica granted the vote request m. The vote may not be durable yet.
-func (c *Core) hasVotedFor(m *raftpb.Message) bool {
-	status := c.node.BasicStatus()
-	return m.GetType() == raftpb.MsgVote && m.GetTerm() == status.GetTerm() && m.GetFrom() == status.GetVote()
-}
-
-// stepTimeoutNow accepts a leadership transfer, unless this replica never leads or is in controlled
-// shutdown, which the leader may not know yet. The leader then resumes when the transfer times out.
-func (c *Core) stepTimeoutNow(m *raftpb.Message) {
-	e := &c.election
-	if e.transfer = nil; e.shuttingDown || c.neverLeads() {
-		return
-	}
-	c.stepRaft(m)
-	status := c.node.BasicStatus()
-	if status.RaftState == raft.StateFollower && status.GetTerm() == m.GetTerm() {
-		e.transfer, e.transferTicks = m, 0
-	}
-}
-
-// retryTransfer accepts a leadership transfer that arrived before this replica had applied a membership
-// change. That is usual when the leader itself is being replaced. Raft ignores such a transfer, and the
-// leader would hold back all proposals for a whole election timeout.
-func (c *Core) retryTransfer() {
-	if m := c.election.transfer; m != nil && c.applied >= c.hard.Commit && c.members.votes(c.replica) {
-		c.stepTimeoutNow(m)
-		c.election.transfer = nil
+	if c.election.schedule() {
+		c.raft.campaign()
 		c.drainReady()
 	}
 }
 
-// endLease forgets a leader that cannot lead this replica. Either it requests votes, because it has restarted
-// before its failure was detected, or a late message has made this replica follow it after its link went
-// down. Raft would ignore vote requests for the rest of the leader's lease, which never expires while the
-// group is quiescent.
-func (c *Core) endLease() {
-	c.ignore(c.node.ForgetLeader())
-	c.drainReady()
-}
-
-// tickDeferredVote drops the deferred vote request after deferVoteTicks.
-func (c *Core) tickDeferredVote() {
-	if e := &c.election; e.deferredVote != nil {
-		if e.deferredTicks++; e.deferredTicks > deferVoteTicks {
-			e.deferredVote = nil
-		}
-	}
-}
-
-// tickElection counts down to the next attempt.
-func (c *Core) tickElection() {
-	e := &c.election
-	c.tickDeferredVote()
-	if e.transferTicks++; e.transferTicks > electionTicks/2 { // the leader is about to resume
-		e.transfer = nil
-	}
-	if c.leader == raft.None && e.scheduled && e.campaignIn > 0 {
-		e.campaignIn--
-	}
-	if c.leader == raft.None && c.idleTicks%campaignTicks == 0 {
-		c.askWitnesses()
-	}
-	if e.holdOff > 0 {
-		e.holdOff--
-	}
-}
-
-// maybeCampaign starts a campaign if one is due. It is called for every Effects, because raft may decline,
-// for instance while a committed membership change is not applied.
-func (c *Core) maybeCampaign() {
-	c.retryTransfer()
-	e := &c.election
-	if c.leader != raft.None {
+// schedule sets the time of the next campaign, and reports whether one has to start now.
+func (e *election) schedule() (isDue bool) {
+	switch {
+	case e.raft.hasLeader():
 		e.scheduled, e.votedFor, e.losses = false, 0, 0
-		return
-	}
-	if !c.members.votes(c.replica) || c.neverLeads() {
-		return
-	}
-	if c.members.alone() {
-		if c.applied >= c.hard.Commit && c.node.BasicStatus().RaftState == raft.StateFollower {
-			c.Campaign()
-			c.drainReady()
-		}
-		return
-	}
-	if e.shuttingDown || !c.members.quorum(c.reachable) {
+		return false
+	case !e.members.votes(e.raft.replica) || e.raft.neverLeads():
+		return false
+	case e.members.alone():
+		return e.log.applied >= e.log.hard.Commit && e.raft.BasicStatus().RaftState == raft.StateFollower
+	case e.shuttingDown || !e.members.reachesQuorum():
 		e.scheduled = false
-		return
+		return false
+	case !e.scheduled:
+		e.scheduled, e.campaignIn = true, e.campaignDelay()
 	}
-	if !e.scheduled {
-		e.scheduled, e.campaignIn = true, c.campaignDelay()
-	}
-	if e.campaignIn > 0 || c.mayBeElected() || c.backOff() {
-		return
-	}
-	e.campaignIn, e.holdOff, e.votedFor = campaignTicks*(1+c.campaignRank()), campaignTicks, 0
-	c.Campaign()
-	c.drainReady()
-}
-
-// backOff counts a lost election, and reports whether the next campaign has to wait. When a message takes as
-// long as campaignTicks, the waits of all ranks are over before the candidates learn that they have lost, and
-// they would split the votes in every term.
-func (c *Core) backOff() bool {
-	e, status := &c.election, c.node.BasicStatus()
-	rejected := status.GetVote() == c.replica && status.GetTerm() == e.rejectedTerm
-	if !rejected || status.GetTerm() == e.lostTerm {
+	if e.campaignIn > 0 || e.mayBeElected() || e.backOff() {
 		return false
 	}
-	if e.losses, e.lostTerm = e.losses+1, status.GetTerm(); e.losses > 1 {
-		e.campaignIn = c.campaignRank() * campaignTicks << min(e.losses-1, maxDoublings)
-	}
-	return e.campaignIn > 0
+	e.campaignIn, e.holdOff, e.votedFor = campaignTicks*(1+e.members.campaignRank()), campaignTicks, 0
+	return true
 }
 
 // campaignDelay returns the ticks before the first campaign of a replica that knows no leader. In a new group
 // the preferred replica gets more time: its node may have thousands of replicas to start, and a leadership
 // that another replica wins has to be transferred afterwards. The failure of a node ends the wait.
-func (c *Core) campaignDelay() int {
-	ticks, preferred := c.campaignRank()*campaignTicks, c.want.Preferred
-	if c.term == bootstrapTerm && preferred != c.replica && c.members.votes(preferred) && c.eligible(preferred) {
+func (e *election) campaignDelay() int {
+	ticks, preferred := e.members.campaignRank()*campaignTicks, e.members.want.Preferred
+	mayCampaign := preferred != e.raft.replica && e.members.votes(preferred)
+	if e.raft.term == bootstrapTerm && mayCampaign && e.members.eligible(preferred) {
 		return ticks + electionTicks/2
 	}
 	return ticks
 }
 
+// campaignRank returns how many eligible voters campaign before this replica. No two voters have the same
+// rank, or they would split the votes repeatedly. Replicas on probation come last.
+func (ms *members) campaignRank() int {
+	rank, voters := 0, WithoutWitnesses(ms.allVoters())
+	earlier, last := true, ms.onProbation(ms.replica)
+	for _, id := range campaignOrder(uint64(ms.group), voters, ms.want.Preferred) {
+		earlier = earlier && id != ms.replica
+		precedes := earlier
+		if ms.onProbation(id) != last {
+			precedes = last
+		}
+		if precedes && ms.eligible(id) {
+			rank++
+		}
+	}
+	return rank
+}
+
+// campaignOrder returns the voters in the order in which they campaign: the preferred replica, and then the
+// others by id, starting at one that depends on the group.
+//
+// The replicas must agree on the order without a message, so RoundRobin cannot help. The ids of the groups
+// that one node leads tend to be an arithmetic progression, and may all have the same remainder. Fibonacci
+// hashing spreads such a progression almost evenly.
+func campaignOrder(group uint64, voters []uint64, preferred uint64) []uint64 {
+	const goldenRatio = 0x9E3779B97F4A7C15 // 2^64 divided by the golden ratio
+	order := make([]uint64, 0, len(voters))
+	if at := slices.Index(voters, preferred); at >= 0 {
+		order, voters = append(order, preferred), slices.Concat(voters[:at], voters[at+1:])
+	}
+	first, _ := bits.Mul64(group*goldenRatio, uint64(len(voters)))
+	return append(append(order, voters[first:]...), voters[:first]...)
+}
+
+// mayBeElected reports whether an election is under way that this replica can still win.
+func (e *election) mayBeElected() bool {
+	status := e.raft.BasicStatus()
+	return status.RaftState == raft.StateCandidate && e.members.quorum(func(id uint64) bool {
+		lost := status.GetTerm() == e.rejectedTerm && slices.Contains(e.rejectedBy, id)
+		return e.members.reachable(id) && !lost
+	})
+}
+
+// backOff counts a lost election, and reports whether the next campaign has to wait. When a message takes as
+// long as campaignTicks, the waits of all ranks are over before the candidates learn that they have lost, and
+// they would split the votes in every term.
+func (e *election) backOff() bool {
+	status := e.raft.BasicStatus()
+	rejected := status.GetVote() == e.raft.replica && status.GetTerm() == e.rejectedTerm
+	if !rejected || status.GetTerm() == e.lostTerm {
+		return false
+	}
+	if e.losses, e.lostTerm = e.losses+1, status.GetTerm(); e.losses > 1 {
+		e.campaignIn = e.members.campaignRank() * campaignTicks << min(e.losses-1, maxDoublings)
+	}
+	return e.campaignIn > 0
+}
+
 // noteVoteRejection records m if it rejects this replica's candidacy.
-func (c *Core) noteVoteRejection(m *raftpb.Message) {
+func (e *election) noteVoteRejection(m *raftpb.Message) {
 	if m.GetType() == raftpb.MsgVoteResp && m.GetReject() {
-		c.markRejected(m.GetFrom(), m.GetTerm())
+		e.markRejected(m.GetFrom(), m.GetTerm())
 	}
 }
 
 // markRejected notes that a replica will not vote for this one in a term.
-func (c *Core) markRejected(replica, term uint64) {
-	e := &c.election
+func (e *election) markRejected(replica, term uint64) {
 	if term < e.rejectedTerm { // a stale rejection
 		return
 	}
@@ -366,29 +194,178 @@ func (c *Core) markRejected(replica, term uint64) {
 	}
 }
 
-// mayBeElected reports whether an election is under way that this replica can still win.
-func (c *Core) mayBeElected() bool {
-	status := c.node.BasicStatus()
-	return status.RaftState == raft.StateCandidate && c.members.quorum(func(id uint64) bool {
-		lost := status.GetTerm() == c.election.rejectedTerm && slices.Contains(c.election.rejectedBy, id)
-		return c.reachable(id) && !lost
-	})
+// tick counts down to the next attempt.
+func (e *election) tick(idleTicks int) {
+	e.tickDeferredVote()
+	if e.transferTicks++; e.transferTicks > electionTicks/2 { // the leader is about to resume
+		e.transfer = nil
+	}
+	if !e.raft.hasLeader() && e.scheduled && e.campaignIn > 0 {
+		e.campaignIn--
+	}
+	if !e.raft.hasLeader() && idleTicks%campaignTicks == 0 {
+		e.askWitnesses()
+	}
+	if e.holdOff > 0 {
+		e.holdOff--
+	}
 }
 
-// campaignRank returns how many eligible voters campaign before this replica. No two voters have the same
-// rank, or they would split the votes repeatedly. Replicas on probation come last.
-func (c *Core) campaignRank() int {
-	rank, voters := 0, WithoutWitnesses(c.members.allVoters())
-	earlier, last := true, c.onProbation(c.replica)
-	for _, id := range campaignOrder(uint64(c.group), voters, c.want.Preferred) {
-		earlier = earlier && id != c.replica
-		precedes := earlier
-		if c.onProbation(id) != last {
-			precedes = last
-		}
-		if precedes && c.eligible(id) {
-			rank++
+// tickDeferredVote drops the deferred vote request after deferVoteTicks.
+func (e *election) tickDeferredVote() {
+	if e.deferredTicks++; e.deferredTicks > deferVoteTicks {
+		e.deferredVote = nil
+	}
+}
+
+// NodeChanged handles a link event. A node whose link went down counts as failed even if the link is up
+// again: a leader on it may not have survived, and a quiescent follower would never find out. A leader that
+// did survive reasserts itself when it gets a vote request or is woken.
+func (c *Core) NodeChanged(m NodeChanged) {
+	up := !m.Down && c.members.alive(m.Node)
+	c.drainReady() // a message of this turn may have changed who leads
+	known := c.members.all()
+	if c.raft.hasLeader() && !slices.Contains(known, c.raft.leader) { // a replica that joins knows no members
+		known = append(known, c.raft.leader)
+	}
+	for _, id := range known {
+		if id != c.replica && c.members.nodeOf(id) == m.Node {
+			if !up {
+				delete(c.members.offline, id) // the node repeats its offline notices when it is back
+			}
+			c.replicaChanged(id, up)
 		}
 	}
-	return rank
+	c.updateIgnored()
+}
+
+// replicaChanged handles a member that has become reachable or unreachable.
+func (c *Core) replicaChanged(id uint64, up bool) {
+	c.raft.dirty = true
+	c.reconfiguration.probe = 0 // the replica may have lost its disk since it acknowledged the probe
+	if c.raft.leading && c.reconfiguration.wants() {
+		c.quiescence.wake() // a change of the voters that waited for this replica may be possible now
+	}
+	c.isr.awaitResponse(id, up)
+	switch {
+	case c.raft.leading && up:
+		c.commitNotifier.sendHeartbeat(id)
+	case c.raft.leading:
+		c.commitNotifier.probe(id)
+		c.raft.ReportSnapshot(id, raft.SnapshotFailure)
+	case !up:
+		c.election.markRejected(id, c.raft.BasicStatus().GetTerm())
+		if id == c.raft.leader {
+			c.forgetLeader()
+		}
+	case !c.raft.hasLeader() && !c.members.votes(c.replica):
+		// A learner never campaigns, so a quiescent leader would not notice that the learner has forgotten
+		// it.
+		c.quiescence.wakeLeader(id)
+	}
+	c.isr.update(c.now)
+	c.election.campaignSooner()
+}
+
+// forgetLeader makes raft forget a failed leader, and then processes the deferred vote request.
+func (c *Core) forgetLeader() {
+	c.raft.forgetLeader()
+	c.drainReady()
+	if m := c.election.deferredVote; m != nil {
+		c.election.deferredVote = nil
+		c.stepVote(m)
+	}
+}
+
+// campaignSooner cuts the wait for the next campaign to what this replica's rank requires, unless it has
+// voted for a candidate that is still reachable.
+func (e *election) campaignSooner() {
+	if e.votedFor == 0 || !e.members.reachable(e.votedFor) {
+		e.votedFor, e.campaignIn = 0, min(e.campaignIn, e.members.campaignRank()*campaignTicks)
+	}
+}
+
+// stepVote handles MsgPreVote and MsgVote as the table at election describes.
+func (c *Core) stepVote(m *raftpb.Message) {
+	if c.raft.leading && m.GetType() == raftpb.MsgPreVote && !isTransfer(m) && c.members.reachesQuorum() {
+		c.commitNotifier.sendHeartbeat(m.GetFrom())
+		return
+	}
+	// The leader cannot lead this replica if it requests votes, because it has restarted before its failure was
+	// detected, or if a late message has made this replica follow it after its link went down. Raft would
+	// ignore vote requests for the rest of its lease, which never expires while the group is quiescent.
+	if m.GetFrom() == c.raft.leader || c.raft.hasLeader() && !c.members.connected(c.raft.leader) {
+		c.raft.forgetLeader()
+		c.drainReady()
+	}
+	c.raft.step(m)
+	// The candidate may be partitioned from the leader alone, and has woken the followers. If the leader stayed
+	// quiescent, they would time out and elect another, while the old leader kept serving the group.
+	if !c.raft.leading && !isTransfer(m) {
+		c.quiescence.askLeader()
+	}
+	c.election.noteRequest(m)
+}
+
+// noteRequest moves this replica's own campaign, after raft has handled a vote request.
+func (e *election) noteRequest(m *raftpb.Message) {
+	switch {
+	case e.raft.hasLeader() && m.GetType() == raftpb.MsgPreVote:
+		e.deferredVote, e.deferredTicks = m, 0
+	case e.log.end().newerThan(endIn(m)):
+		if e.holdOff == 0 {
+			e.campaignSooner()
+		}
+	case e.hasVotedFor(m):
+		e.scheduled, e.campaignIn, e.votedFor = true, electionTicks, m.GetFrom()
+	default: // it may win
+		e.campaignIn, e.holdOff = max(e.campaignIn, campaignTicks), campaignTicks
+	}
+}
+
+// hasVotedFor reports whether this replica granted the vote request m. The vote may not be durable yet.
+func (e *election) hasVotedFor(m *raftpb.Message) bool {
+	status := e.raft.BasicStatus()
+	return m.GetType() == raftpb.MsgVote && m.GetTerm() == status.GetTerm() && m.GetFrom() == status.GetVote()
+}
+
+// stepTimeoutNow accepts a leadership transfer, unless this replica never leads or is in controlled
+// shutdown, which the leader may not know yet. The leader then resumes when the transfer times out.
+func (e *election) stepTimeoutNow(m *raftpb.Message) {
+	if e.transfer = nil; e.shuttingDown || e.raft.neverLeads() {
+		return
+	}
+	e.raft.step(m)
+	status := e.raft.BasicStatus()
+	if status.RaftState == raft.StateFollower && status.GetTerm() == m.GetTerm() {
+		e.transfer, e.transferTicks = m, 0
+	}
+}
+
+// retryTransfer accepts a leadership transfer that arrived before this replica had applied a membership
+// change. That is usual when the leader itself is being replaced. Raft ignores such a transfer, and the
+// leader would hold back all proposals for a whole election timeout.
+func (e *election) retryTransfer() (isRetried bool) {
+	if e.transfer == nil || e.log.applied < e.log.hard.Commit || !e.members.votes(e.raft.replica) {
+		return false
+	}
+	e.stepTimeoutNow(e.transfer)
+	e.transfer = nil
+	return true
+}
+
+// RaiseTerm handles the message RaiseTerm. The followers learn the term when the leader campaigns.
+func (c *Core) RaiseTerm(to uint64) {
+	if c.drainReady(); !c.raft.leading || c.raft.term >= to {
+		return
+	}
+	c.enterTerm(to)
+}
+
+// enterTerm makes this replica a follower without a leader in a higher term. Raft takes one from any message
+// (Raft §5.1), so the replica sends one to itself.
+func (c *Core) enterTerm(to uint64) {
+	c.quiescence.wake()
+	c.raft.step(newMessage(raftpb.MsgHeartbeatResp, c.replica, c.replica, to))
+	c.drainReady()
 }

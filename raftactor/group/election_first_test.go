@@ -30,7 +30,7 @@ func TestNewGroupWaitsForItsPreferredReplicaWhileThatIsReachable(t *testing.T) {
 		core.Tick()
 	}
 	up = false
-	core.NodeChanged(preferred)
+	core.NodeChanged(NodeChanged{Node: preferred})
 	if !campaigns() {
 		t.Error("the replica still waits for a node that is down")
 	}

@@ -13,9 +13,9 @@ func TestElectionsEndOnSlowLinks(t *testing.T) {
 			c, together := newCluster(t, seed, 3), seed%2 == 0
 			first := []int{c.random.IntN(6), c.random.IntN(6), c.random.IntN(6)}
 			arriving := map[int][]*raftpb.Message{}
-			for tick := 0; c.replicas[0].core.leader == 0; tick++ {
+			for tick := 0; c.replicas[0].core.raft.leader == 0; tick++ {
 				if tick == 15*electionTicks {
-					t.Fatalf("seed %d: no leader with a delay of %d ticks, in term %d", seed, delay, c.replicas[0].core.term)
+					t.Fatalf("seed %d: no leader with a delay of %d ticks, in term %d", seed, delay, c.replicas[0].core.raft.term)
 				}
 				for _, m := range arriving[tick] {
 					c.replica(m.GetTo()).step(m)
@@ -23,7 +23,7 @@ func TestElectionsEndOnSlowLinks(t *testing.T) {
 				for i, r := range c.replicas {
 					if together && tick == 0 {
 						r.outbox = nil
-						r.core.Campaign()
+						r.core.raft.campaign()
 					} else if together || tick >= first[i] {
 						r.tick()
 					}
@@ -43,10 +43,10 @@ func TestALateMessageOfTheLeaderDoesNotDelayTheElection(t *testing.T) {
 		c.changeLink(c.replica(1), c.replica(2))
 		c.changeLink(c.replica(1), c.replica(3))
 		c.replica(follower).step(&raftpb.Message{
-			Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(1)), To: &follower, Term: new(c.replica(1).core.term),
+			Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(1)), To: &follower, Term: new(c.replica(1).core.raft.term),
 		})
 		c.within(0, 2*campaignTicks, "the election", func() bool {
-			return c.replica(2).core.leading || c.replica(3).core.leading
+			return c.replica(2).core.raft.leading || c.replica(3).core.raft.leading
 		})
 	}
 }

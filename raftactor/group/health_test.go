@@ -34,12 +34,12 @@ func TestLeadershipMovesOnlyToHealthierReplicas(t *testing.T) {
 			s.dead[test.down], s.dead[1] = true, test.hangs
 			running := slices.DeleteFunc(slices.Clone(s.voters), func(id uint64) bool { return s.dead[int32(id)] })
 			for _, id := range running {
-				s.replicas[id].core.health.grade = func(node int32) health.Grade { return test.grades[node] }
+				s.replicas[id].core.members.grade = func(node int32) health.Grade { return test.grades[node] }
 				s.replicas[id].core.HealthChanged()
 				s.replicas[id].run()
 			}
 			s.settle()
-			if leader := s.replicas[2].core.leader; !slices.Contains(test.leaders, leader) {
+			if leader := s.replicas[2].core.raft.leader; !slices.Contains(test.leaders, leader) {
 				t.Errorf("replica %d leads, want one of %v\n%s", leader, test.leaders, &s.trace)
 			}
 		})
@@ -66,18 +66,18 @@ func TestAStalledLeaderCompletesTheLogThatAWitnessDemands(t *testing.T) {
 	}
 	s.settle()
 	s.dead[2] = true
-	each(1, func(c *Core) { c.NodeChanged(2) })
+	each(1, func(c *Core) { c.NodeChanged(NodeChanged{Node: 2}) })
 	s.replicas[1].core.Propose(s.requests("a"))
 	each(electionTicks, (*Core).Tick)
 
 	s.dead[2] = false
 	each(1, func(c *Core) {
-		c.health.grade = func(node int32) health.Grade { return map[int32]health.Grade{1: health.Stalled}[node] }
-		c.NodeChanged(2)
+		c.members.grade = func(node int32) health.Grade { return map[int32]health.Grade{1: health.Stalled}[node] }
+		c.NodeChanged(NodeChanged{Node: 2})
 		c.HealthChanged()
 	})
 	each(electionTicks, (*Core).Tick)
-	if r := s.replicas[2]; !r.core.leading || len(r.machine.applied) != 1 {
+	if r := s.replicas[2]; !r.core.raft.leading || len(r.machine.applied) != 1 {
 		t.Errorf("replica 2 does not lead with the record\n%s", &s.trace)
 	}
 }

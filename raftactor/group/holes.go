@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -85,33 +84,23 @@ func (s Stall) Describe(name string) string {
 	return "has lost recent entries of " + name + " that no other replica has: " + advice
 }
 
-// remnant returns nil unless this replica is salvaged and no leader has appended to its log since.
-func (c *Core) remnant() *remnant {
-	if c.abstention == nil {
-		return nil
-	}
-	return c.abstention.remnant
-}
-
-func (c *Core) end() logEnd { return logEnd{c.election.lastTerm, c.last} }
-
 // maybeOffer answers a PreVote if the candidate or this replica is salvaged.
-func (c *Core) maybeOffer(m *raftpb.Message) {
-	if c.remnant() == nil && len(m.GetEntries()) == 0 || c.leader != raft.None || c.isWitness() {
+func (a *abstention) maybeOffer(m *raftpb.Message) {
+	if a.log.remnant == nil && len(m.GetEntries()) == 0 || a.raft.hasLeader() || a.raft.isWitness() {
 		return
 	}
 	var known []detachedEntry
-	prevTerm := c.tail.PrevTerm()
-	for _, e := range walEntries(c.tail.All(), nil) {
+	prevTerm := a.log.tail.PrevTerm()
+	for _, e := range walEntries(a.log.tail.All(), nil) {
 		known, prevTerm = append(known, detachedEntry{e, prevTerm}), e.Term
 	}
-	if r := c.remnant(); r != nil {
+	if r := a.log.remnant; r != nil {
 		known = append(known, r.detached...)
 	}
-	prev, entries := continuation(known, logEnd{m.GetLogTerm(), m.GetIndex()}, maxMessageBytes)
+	prev, entries := continuation(known, endIn(m), maxMessageBytes)
 	if entries != nil {
-		c.effects().Send = append(c.effects().Send, &raftpb.Message{
-			Type: msgOffer.Enum(), From: new(c.replica), To: new(m.GetFrom()),
+		a.out.send(&raftpb.Message{
+			Type: msgOffer.Enum(), From: new(a.raft.replica), To: new(m.GetFrom()),
 			LogTerm: &prev.term, Index: &prev.index, Entries: entries,
 		})
 	}
@@ -136,149 +125,151 @@ func continuation(known []detachedEntry, end logEnd, maxBytes int64) (prev logEn
 	return prev, entries
 }
 
-func endAt(e *raftpb.Entry) logEnd { return logEnd{e.GetTerm(), e.GetIndex()} }
-
 // takeOffer appends offered entries, and those of the remnant that follow them.
 func (c *Core) takeOffer(prev logEnd, entries []*raftpb.Entry) {
 	c.drainReady()
-	var detached []detachedEntry
-	if r := c.remnant(); r != nil {
-		detached = r.detached
+	if r := c.log.remnant; r != nil {
+		entries = r.complete(prev, entries)
 	}
-	for _, e := range detached { // An outdated entry must not take the place of what may be the last copy.
+	if len(entries) > 0 && c.mayExtend(prev, endAt(entries[len(entries)-1])) {
+		c.extend(prev, entries)
+	}
+}
+
+// complete returns the offered entries after prev that may be taken, and the detached ones that follow them.
+func (r *remnant) complete(prev logEnd, entries []*raftpb.Entry) []*raftpb.Entry {
+	for _, e := range r.detached { // An outdated entry must not take the place of what may be the last copy.
 		if i := e.Index - prev.index - 1; i < uint64(len(entries)) && entries[i].GetTerm() < e.Term {
 			entries = entries[:i]
 		}
 	}
 	if len(entries) == 0 {
-		return
+		return nil
 	}
 	end := endAt(entries[len(entries)-1])
-	if before, own := continuation(detached, end, math.MaxInt64); before == end {
-		entries = slices.Concat(entries, own)
+	if before, own := continuation(r.detached, end, math.MaxInt64); before == end {
+		return slices.Concat(entries, own)
 	}
-	if c.mayExtend(prev, endAt(entries[len(entries)-1])) {
-		c.extend(prev, entries)
-	}
+	return entries
 }
 
 // mayExtend reports whether the log may get the entries after prev and up to end without a leader.
 func (c *Core) mayExtend(prev, end logEnd) bool {
-	term, err := c.tail.Term(prev.index)
-	idle := c.leader == raft.None && c.appends.len() == 0 && !c.snapshotTransfer.running
-	return idle && !c.neverLeads() && err == nil && term == prev.term &&
-		prev.index >= max(c.hard.Commit, bootstrapIndex) && end.newerThan(c.end()) && end.term < c.term
+	term, err := c.log.tail.Term(prev.index)
+	idle := !c.raft.hasLeader() && c.log.appends.len() == 0 && !c.snapshotTransfer.running
+	return idle && !c.raft.neverLeads() && err == nil && term == prev.term &&
+		prev.index >= max(c.log.hard.Commit, bootstrapIndex) && end.newerThan(c.log.end()) && end.term < c.raft.term
 }
 
 // extend hands entries to raft as if this replica were its own leader. The same WAL update stores the remnant
 // again. Entries are replaced only in a new term, since a leader of the present one may count on them.
 func (c *Core) extend(prev logEnd, entries []*raftpb.Entry) {
-	term := c.term
-	if prev != c.end() {
+	term := c.raft.term
+	if prev != c.log.end() {
 		term++
 	}
-	log := slices.Concat(c.tail.All()[:prev.index-c.tail.PrevIndex()], entries)
-	c.stepRaft(&raftpb.Message{
+	log := slices.Concat(c.log.tail.All()[:prev.index-c.log.tail.PrevIndex()], entries)
+	c.raft.step(&raftpb.Message{
 		Type: raftpb.MsgApp.Enum(), From: new(c.replica), To: new(c.replica), Term: &term,
 		LogTerm: &prev.term, Index: &prev.index, Entries: entries, Commit: new(impliedCommit(walEntries(log, nil))),
 	})
-	c.ignore(c.node.ForgetLeader())
-	if a := c.abstention; a != nil {
-		a.extending, a.stalled = true, 0
-		defer func() { a.extending = false }()
-	}
+	c.raft.forgetLeader()
+	c.abstention.extending, c.abstention.stalled = true, 0
 	c.drainReady()
+	c.abstention.extending = false
 }
 
 // tickHoles attaches what follows the log in the remnant, and skips when that is due.
 func (c *Core) tickHoles() {
-	if c.abstention == nil {
+	a := &c.abstention
+	if a.active {
+		c.drainReady()
+	}
+	if !a.active {
 		return
 	}
-	c.drainReady()
-	a, r := c.abstention, c.remnant()
-	if a == nil {
-		return
-	}
-	if a.stalled++; c.leader != raft.None {
+	if a.stalled++; c.raft.hasLeader() {
 		a.stalled = 0
 	}
-	if r == nil || c.neverLeads() {
+	if c.log.remnant == nil || c.raft.neverLeads() {
 		return
 	}
-	c.takeOffer(continuation(r.detached, c.end(), math.MaxInt64))
+	c.takeOffer(continuation(c.log.remnant.detached, c.log.end(), math.MaxInt64))
 	// Metadata without any entry would be that of a new cluster.
-	a.lacksEntries = c.lacksEntries()
-	if a.lacksEntries && !c.defersLoss && c.mayLose() && c.last > bootstrapIndex {
-		c.skipLoss(r)
+	a.isLacking = a.lacksEntries()
+	if a.isLacking && !a.defersLoss && a.mayLose() && c.log.last > bootstrapIndex {
+		c.skipLoss()
 	}
 }
 
 // skipLoss appends the entry that passes over the lost ones.
-func (c *Core) skipLoss(r *remnant) {
+func (c *Core) skipLoss() {
 	// All voters have reached this replica's term, so every future leader has a later one than the entry.
-	end := logEnd{c.term - 1 - uint64(max(0, slices.Index(c.members.Voters, c.replica))), c.last + 1}
-	if end.term <= c.end().term { // A leader or an earlier skip has used up the terms that were left out.
-		c.enterTerm(c.term + forgottenTerms)
-		return
+	end := logEnd{c.raft.term - 1 - uint64(max(0, slices.Index(c.members.Voters, c.replica))), c.log.last + 1}
+	if end.term <= c.log.lastTerm { // A leader or an earlier skip has used up the terms that were left out.
+		c.enterTerm(c.raft.term + forgottenTerms)
+	} else if c.mayExtend(c.log.end(), end) {
+		c.extend(c.log.end(), c.abstention.skipEntries(end))
 	}
-	if !c.mayExtend(c.end(), end) {
-		return
-	}
-	entry := wal.Entry{Term: end.term, Index: end.index}
-	if c.skip != nil {
-		entries, _ := Proposals(wal.State{Entries: walEntries(c.tail.All(), nil)}, c.last)
-		entry.Data = c.skip(c.group, c.abstention.machine, entries, end.term)
-	}
-	entries := []*raftpb.Entry{raftEntry(entry)}
-	if c.reportSkip != nil {
-		end.index++
-		entry.Index, entry.Data = end.index, c.reportSkip(r.flags&flagGivenUp != 0)
-		entries = append(entries, raftEntry(entry))
-	}
-	c.skipped, *r = true, remnant{floor: end, ceiling: end, flags: flagSkipped}
-	c.extend(c.end(), entries)
 }
 
-func (c *Core) isStalled() bool {
-	return c.abstention != nil && c.abstention.stalled >= stallTicks && c.leader == raft.None
+// skipEntries returns the entries of a skip, of which the first is at end. They replace the remnant.
+func (a *abstention) skipEntries(end logEnd) []*raftpb.Entry {
+	entry := wal.Entry{Term: end.term, Index: end.index}
+	if a.skip != nil {
+		entries, _ := Proposals(wal.State{Entries: walEntries(a.log.tail.All(), nil)}, a.log.last)
+		entry.Data = a.skip(a.members.group, a.machine, entries, end.term)
+	}
+	entries := []*raftpb.Entry{raftEntry(entry)}
+	if a.reportSkip != nil {
+		end.index++
+		entry.Index, entry.Data = end.index, a.reportSkip(a.log.remnant.flags&flagGivenUp != 0)
+		entries = append(entries, raftEntry(entry))
+	}
+	a.skipped, *a.log.remnant = true, remnant{floor: end, ceiling: end, flags: flagSkipped}
+	return entries
+}
+
+func (a *abstention) isStalled() bool {
+	return a.active && a.stalled >= stallTicks && !a.raft.hasLeader()
 }
 
 // lacksEntries reports whether this replica has had entries that no voter has offered. In the group of the
 // metadata it must also have the newest log, and all voters must have shown theirs. For a partition,
 // PlanRecovery asks them again, and knows which of them are gone.
-func (c *Core) lacksEntries() bool {
-	if !c.isStalled() || c.remnant() == nil || c.neverLeads() || !c.remnant().exceeds(c.end()) {
+func (a *abstention) lacksEntries() bool {
+	r, end := a.log.remnant, a.log.end()
+	if !a.isStalled() || r == nil || a.raft.neverLeads() || !r.exceeds(end) {
 		return false
 	}
-	return c.allVotersShow(func(id uint64, log shownLog) bool {
-		if c.defersLoss {
-			return c.remnant().exceeds(log.end) && c.reachable(id) || !c.want.has(id) || IsWitness(id)
+	return a.allVotersShow(func(id uint64, log shownLog) bool {
+		if a.defersLoss {
+			return r.exceeds(log.end) && a.members.reachable(id) || !a.members.want.has(id) || IsWitness(id)
 		}
-		return IsWitness(id) || c.reachable(id) && log.term >= c.term && !log.end.newerThan(c.end())
+		return IsWitness(id) || a.members.reachable(id) && log.term >= a.raft.term && !log.end.newerThan(end)
 	})
 }
 
 // mayLose reports whether the group may continue after the end of this log without a further decision of an
 // operator.
-func (c *Core) mayLose() bool {
-	return c.remnant().flags&(flagGivenUp|flagRewritten) != 0 || c.isInOpenEndedQuorum() &&
-		!c.remnant().floor.newerThan(c.end()) && c.allVotersShow(func(_ uint64, log shownLog) bool {
-		return !log.floor.newerThan(c.end())
+func (a *abstention) mayLose() bool {
+	return a.log.remnant.flags&(flagGivenUp|flagRewritten) != 0 || a.isInOpenEndedQuorum() &&
+		!a.log.remnant.floor.newerThan(a.log.end()) && a.allVotersShow(func(_ uint64, log shownLog) bool {
+		return !log.floor.newerThan(a.log.end())
 	})
 }
 
-func (c *Core) stall() Stall {
+func (a *abstention) stall() Stall {
 	switch {
-	case !c.isStalled():
+	case !a.isStalled():
 		return 0
-	case !c.lacksEntries():
+	case !a.lacksEntries():
 		return AwaitsReplicas
-	case !c.defersLoss && c.last <= bootstrapIndex:
+	case !a.defersLoss && a.log.last <= bootstrapIndex:
 		return LacksAll
-	case !c.mayLose():
+	case !a.mayLose():
 		return LacksEntries
-	case c.defersLoss:
+	case a.defersLoss:
 		return AwaitsNewGroup
 	}
 	return AwaitsReplicas
@@ -286,11 +277,11 @@ func (c *Core) stall() Stall {
 
 // reportHoles publishes that the replica has skipped, or why it waits.
 func (a *Actor) reportHoles(c *kit.Context) {
-	if a.core.skipped {
-		a.core.skipped = false
+	if a.core.abstention.skipped {
+		a.core.abstention.skipped = false
 		c.Log().Error().Str("group", a.config.Name).Msg("skipping entries that all replicas may have lost")
 	}
-	if stall := a.core.stall(); stall != a.config.Status.Stall() {
+	if stall := a.core.abstention.stall(); stall != a.config.Status.Stall() {
 		if c.Guard(func() { a.config.Status.stall.Store(uint32(stall)) }); stall != 0 {
 			c.Log().Error().Str("group", a.config.Name).Msg("this node " + stall.Describe(a.config.Name))
 		}

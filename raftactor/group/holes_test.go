@@ -55,13 +55,13 @@ func TestNobodyLeadsWithoutACommittedEntry(t *testing.T) {
 		c := newCluster(t, behind, 3)
 		c.heal()
 		c.proposeEverywhere()
-		hole := c.replica(1).core.last - behind
+		hole := c.replica(1).core.log.last - behind
 		for _, r := range c.replicas {
 			c.punch(r, func(index uint64) bool { return index == hole })
 		}
 		c.pass(3 * stallTicks)
 		for _, r := range c.replicas {
-			if r.core.stall() != LacksEntries {
+			if r.core.abstention.stall() != LacksEntries {
 				t.Fatalf("replica %d does not name the loss\n%s", r.id, c.describe())
 			}
 		}
@@ -72,7 +72,7 @@ func (c *cluster) expectNoLeader() {
 	c.t.Helper()
 	c.pass(3 * stallTicks)
 	for _, r := range c.replicas {
-		if r.core.leading {
+		if r.core.raft.leading {
 			c.t.Fatalf("replica %d leads\n%s", r.id, c.describe())
 		}
 	}
@@ -81,8 +81,8 @@ func (c *cluster) expectNoLeader() {
 func TestStaleEntriesDoNotPassForALostTerm(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.heal()
-	stale := c.replica(c.replica(1).core.leader)
-	others, common := []*replica{c.replica(stale.id%3 + 1), c.replica((stale.id+1)%3 + 1)}, stale.core.last
+	stale := c.replica(c.replica(1).core.raft.leader)
+	others, common := []*replica{c.replica(stale.id%3 + 1), c.replica((stale.id+1)%3 + 1)}, stale.core.log.last
 	for range 30 {
 		c.propose(stale)
 	}
@@ -96,7 +96,7 @@ func TestStaleEntriesDoNotPassForALostTerm(t *testing.T) {
 		c.punch(r, func(index uint64) bool { return index > common })
 		c.changeLink(stale, r)
 	}
-	if c.expectNoLeader(); others[0].core.stall() != LacksEntries {
+	if c.expectNoLeader(); others[0].core.abstention.stall() != LacksEntries {
 		t.Fatalf("the loss is not named\n%s", c.describe())
 	}
 }
@@ -121,7 +121,7 @@ func TestHolesInAGroupWithAWitness(t *testing.T) {
 		c.verify()
 		c.checkWitnesses()
 		c.proposeEverywhere()
-		hole := c.replica(1).core.last - 1
+		hole := c.replica(1).core.log.last - 1
 		for _, r := range c.replicas[:2] {
 			c.punch(r, func(index uint64) bool { return index == hole })
 		}
@@ -138,7 +138,7 @@ func TestAQuorumThatHasLostItsEndsSkipsBesideAnIntactReplica(t *testing.T) {
 		for _, r := range c.replicas[:2] {
 			c.salvage(r)
 		}
-		if c.heal(); !c.replica(1).core.skipped && !c.replica(2).core.skipped {
+		if c.heal(); !c.replica(1).core.abstention.skipped && !c.replica(2).core.abstention.skipped {
 			t.Fatalf("seed %d: no replica has skipped\n%s", seed, c.describe())
 		}
 		c.verify()

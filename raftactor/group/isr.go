@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 )
 
@@ -28,6 +27,12 @@ import (
 // A witness is never in the ISR. In a group with a witness, stricter rules apply to the other followers; see
 // witnessReplication.
 type isr struct {
+	raft      *raftNode
+	log       *replicaLog
+	members   *members
+	witnesses *witnessReplication
+	out       *outbox
+
 	ids       []uint64 // sorted; replaced, never changed
 	silent    []uint64 // followers that have not responded since their link went down or came up
 	recent    uint64   // commit index at the last sample
@@ -45,32 +50,27 @@ const isrSampleTicks = 10
 
 func (s *isr) has(replica uint64) bool { return slices.Contains(s.ids, replica) }
 
-// updateISR shrinks and expands the ISR according to the followers' progress.
-func (c *Core) updateISR() {
-	s := &c.isr
-	if !c.leading {
+// update shrinks and expands the ISR according to the followers' progress.
+func (s *isr) update(now uint64) {
+	if !s.raft.leading {
 		return
 	}
-	witnesses := c.ensureWitnessReplication()
+	hasWitnesses := s.witnesses.isNeeded()
 	ids := make([]uint64, 0, 3)
-	ids = append(ids, c.replica)
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+	ids = append(ids, s.raft.replica)
+	s.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		isInSync := false
 		switch {
-		case id == c.replica || IsWitness(id):
-			return
-		case witnesses != nil:
-			if c.updateDataFollower(witnesses.peer(id), &pr) {
-				ids = append(ids, id)
-			}
-			return
-		case !c.reachable(id):
-			return
+		case id == s.raft.replica || IsWitness(id):
+		case hasWitnesses:
+			isInSync = s.witnesses.updateDataFollower(id, &pr, s.old) &&
+				(s.has(id) || pr.Match >= s.witnesses.sentIndex)
+		case s.has(id):
+			isInSync = s.members.reachable(id) && hasReached(&pr, s.old)
+		default:
+			isInSync = s.members.reachable(id) && hasReached(&pr, s.log.hard.Commit)
 		}
-		need := c.hard.Commit
-		if s.has(id) {
-			need = s.old
-		}
-		if pr.Match >= need && pr.Match > 0 && pr.State != tracker.StateSnapshot {
+		if isInSync {
 			ids = append(ids, id)
 		}
 	})
@@ -79,12 +79,17 @@ func (c *Core) updateISR() {
 	if !slices.Equal(ids, s.ids) {
 		s.ids, s.announced = ids, false
 	}
-	s.noteBehind(&c.members, c.now)
+	s.noteBehind(now)
+}
+
+// hasReached reports whether a follower has acknowledged an index, and needs no snapshot.
+func hasReached(pr *tracker.Progress, index uint64) bool {
+	return pr.Match > 0 && pr.Match >= index && pr.State != tracker.StateSnapshot
 }
 
 // noteBehind records since when each member has been out of the ISR.
-func (s *isr) noteBehind(m *Membership, now uint64) {
-	all := WithoutWitnesses(m.all())
+func (s *isr) noteBehind(now uint64) {
+	all := WithoutWitnesses(s.members.all())
 	if len(s.ids) >= len(all) {
 		s.since = nil
 		return
@@ -102,82 +107,72 @@ func (s *isr) noteBehind(m *Membership, now uint64) {
 }
 
 // tick samples the commit index every isrSampleTicks.
-func (s *isr) tick(commit, now uint64) {
+func (s *isr) tick(now uint64) {
 	s.ticks++
-	s.maybeSample(commit, now)
+	s.maybeSample(now)
 }
 
 // catchUp counts the ticks that a quiescent leader has missed since the last sample.
-func (s *isr) catchUp(commit, now uint64) {
+func (s *isr) catchUp(now uint64) {
 	s.ticks = int(min(now-s.sampledAt, isrSampleTicks))
-	s.maybeSample(commit, now)
+	s.maybeSample(now)
 }
 
-func (s *isr) maybeSample(commit, now uint64) {
+func (s *isr) maybeSample(now uint64) {
 	if s.ticks >= isrSampleTicks {
-		s.old, s.recent, s.sampledAt, s.ticks = s.recent, commit, now, 0
+		s.old, s.recent, s.sampledAt, s.ticks = s.recent, s.log.hard.Commit, now, 0
 	}
 }
 
 // awaitResponse keeps a follower whose link has changed out of the ISR until it responds.
-func (c *Core) awaitResponse(replica uint64, up bool) {
-	s := &c.isr
-	if c.leading && !IsWitness(replica) && !(up && s.has(replica)) && !slices.Contains(s.silent, replica) {
+func (s *isr) awaitResponse(replica uint64, up bool) {
+	if s.raft.leading && !IsWitness(replica) && !(up && s.has(replica)) && !slices.Contains(s.silent, replica) {
 		s.silent = append(s.silent, replica)
 	}
 }
 
 // awaitsResponse reports whether the leader has to keep sending heartbeats, because a reachable member has
 // not responded.
-func (c *Core) awaitsResponse() bool {
-	return slices.ContainsFunc(c.isr.silent, func(id uint64) bool {
-		return c.reachable(id) && (c.members.votes(id) || slices.Contains(c.members.Learners, id))
+func (s *isr) awaitsResponse() bool {
+	return slices.ContainsFunc(s.silent, func(id uint64) bool {
+		return s.members.reachable(id) && (s.members.votes(id) || slices.Contains(s.members.Learners, id))
 	})
 }
 
-// noteAcknowledgement updates the ISR when a replica outside it has acknowledged an append. It also continues
-// a membership change that waits for this replica to catch up, or for acknowledgements of a probe.
-func (c *Core) noteAcknowledgement(m *raftpb.Message) {
-	if !c.leading || m.GetType() != raftpb.MsgAppResp {
-		return
+// noteAcknowledgement updates the ISR when a replica outside it has acknowledged an append, and reports
+// whether the replica has joined.
+func (s *isr) noteAcknowledgement(from, now uint64) (hasJoined bool) {
+	s.silent = slices.DeleteFunc(s.silent, func(id uint64) bool { return id == from })
+	if s.has(from) || IsWitness(from) {
+		return false
 	}
-	from := m.GetFrom()
-	if at := slices.Index(c.isr.silent, from); at >= 0 {
-		c.isr.silent = slices.Delete(c.isr.silent, at, at+1)
+	if s.witnesses.active {
+		s.witnesses.peer(from).unheard = false
 	}
-	behind := !c.isr.has(from) && !IsWitness(from)
-	if behind {
-		if c.witnesses != nil {
-			c.witnesses.peer(from).unheard = false
-		}
-		c.updateISR()
-	}
-	if c.want.probe != 0 || behind && c.isr.has(from) {
-		c.maybeChangeMembers()
-	}
+	s.update(now)
+	return s.has(from)
 }
 
-// lead resets the ISR to the new leader alone, and follow empties it.
-func (s *isr) lead(self uint64) { *s = isr{ids: []uint64{self}} }
-
-func (s *isr) follow() { *s = isr{} }
+// reset leaves a new leader alone in the ISR, and empties the ISR of a follower.
+func (s *isr) reset() {
+	*s = isr{raft: s.raft, log: s.log, members: s.members, witnesses: s.witnesses, out: s.out}
+	if s.raft.leading {
+		s.ids = []uint64{s.raft.replica}
+	}
+}
 
 // TellMembers makes the next Effects include MembersChanged even if nothing has changed.
 func (c *Core) TellMembers() { c.isr.announced = false }
 
-// announceMembers publishes the membership and the ISR if they have changed.
-func (c *Core) announceMembers() {
-	if !c.leading || c.preparer == nil {
+// announce publishes the membership and the ISR if they have changed.
+func (s *isr) announce(changing bool) {
+	if s.announced && s.changing == changing {
 		return
 	}
-	changing := c.changing() || c.members.joint() || !c.sealed()
-	if c.isr.announced && c.isr.changing == changing {
-		return
-	}
-	c.isr.announced, c.isr.changing = true, changing
-	c.effects().Members = append(c.effects().Members, MembersChanged{
-		Group: c.group, Term: c.term, Voters: c.members.Voters, Learners: c.members.Learners,
-		InSync: c.isr.ids, Changing: changing, Epoch: c.want.Epoch,
+	s.announced, s.changing = true, changing
+	s.out.effects().Members = append(s.out.effects().Members, MembersChanged{
+		Group: s.members.group, Term: s.raft.term, Voters: s.members.Voters, Learners: s.members.Learners,
+		InSync: s.ids, Changing: changing, Epoch: s.members.want.Epoch,
 	})
 }
 
@@ -185,22 +180,18 @@ func (c *Core) announceMembers() {
 // ISR. The caller, which has a clock, fills in the timestamps.
 func (c *Core) Describe() (described MembersDescribed, behind map[uint64]int) {
 	described = MembersDescribed{
-		Group: c.group, Leader: c.leader, Term: c.term, Leads: c.leading, Commit: c.hard.Commit, Last: c.last,
-		Settled: c.leading && !c.want.open && !c.members.joint() && c.applied >= c.want.proposed && c.sealed(),
-	}
-	match := map[uint64]uint64{c.replica: c.last}
-	if c.leading {
-		c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-			if id != c.replica {
-				match[id] = pr.Match
-			}
-		})
+		Group: c.group, Leader: c.raft.leader, Term: c.raft.term, Leads: c.raft.leading,
+		Commit: c.log.hard.Commit, Last: c.log.last, Settled: c.reconfiguration.isSettled(),
 	}
 	behind = make(map[uint64]int)
 	for _, id := range c.members.all() {
-		described.Members = append(described.Members, Member{
-			Replica: id, Match: match[id], Learner: !c.members.votes(id), InSync: c.isr.has(id),
-		})
+		member := Member{Replica: id, Learner: !c.members.votes(id), InSync: c.isr.has(id)}
+		if id == c.replica {
+			member.Match = c.log.last
+		} else if c.raft.leading {
+			member.Match = c.raft.progressOf(id).Match
+		}
+		described.Members = append(described.Members, member)
 		if since, is := c.isr.since[id]; is {
 			behind[id] = int(c.now - since)
 		}

@@ -5,8 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-
-	"github.com/chronik-go/chronik/actors/kit"
 )
 
 // transfer is the state of a leadership transfer from this replica (Raft thesis, section 3.10).
@@ -15,36 +13,37 @@ import (
 // target leads, they fail with an ErrNotLeader that names it. If the transfer times out, they are prepared
 // here after all. Proposals that were prepared earlier are in the log, and commit under either leader.
 type transfer struct {
-	to      uint64 // the target; 0 if no transfer is running
-	callers []transferCaller
+	raft       *raftNode
+	members    *members
+	isr        *isr
+	out        *outbox
+	successors *RoundRobin
+
+	to      uint64     // the target; 0 if no transfer is running
+	callers []Transfer // that wait for the end of the transfer
 	waiting []Propose
 	ticks   int // ticks that proposals have waited since the transfer ended
-}
-
-// transferCaller is a caller that waits for the end of the transfer.
-type transferCaller struct {
-	replyTo kit.Address
-	token   uint64
+	retryIn int // ticks until the next transfer for health
 }
 
 // maxLeaderless is how many ticks proposals wait for the next leader to become known.
 const maxLeaderless = 5
 
-func (c *Core) transferring() bool { return c.transfer.to != 0 }
+func (t *transfer) running() bool { return t.to != 0 }
 
 // Transfer starts a leadership transfer. The response appears in Effects.Transferred.
 func (c *Core) Transfer(m Transfer) {
 	to := m.To
 	if to == 0 {
-		to = c.transferTarget(c.members.Voters, c.active)
+		to = c.transfer.target(c.members.Voters, c.members.active)
 	}
 	switch {
-	case !c.leading:
-		c.answerTransfer(transferCaller{m.ReplyTo, m.Token}, ErrNotLeader{Leader: c.leader, Term: c.term})
-	case to == c.replica || !slices.Contains(c.members.Voters, to) || !c.active(to) || !c.isr.has(to):
-		c.answerTransfer(transferCaller{m.ReplyTo, m.Token}, ErrNoTransfer)
+	case !c.raft.leading:
+		c.transfer.answer(m, c.raft.notLeader())
+	case to == c.replica || !slices.Contains(c.members.Voters, to) || !c.members.active(to) || !c.isr.has(to):
+		c.transfer.answer(m, ErrNoTransfer)
 	default:
-		c.beginTransfer(to, &transferCaller{m.ReplyTo, m.Token})
+		c.beginTransfer(to, m)
 	}
 }
 
@@ -60,64 +59,67 @@ func (c *Core) Resign() {
 // no target before, a transfer may have failed, or this replica may have been elected because no other could
 // be.
 func (c *Core) maybeHandOver() {
-	if c.election.shuttingDown && c.leading && !c.transferring() {
-		c.beginTransfer(c.successor(c.members.Voters), nil)
+	if c.election.shuttingDown && c.raft.leading && !c.transfer.running() {
+		c.beginTransfer(c.transfer.successor(c.members.Voters))
 	}
 }
 
-func (c *Core) beginTransfer(to uint64, who *transferCaller) {
+// beginTransfer starts a transfer, unless to is 0.
+func (c *Core) beginTransfer(to uint64, callers ...Transfer) {
 	if to == 0 {
 		return
 	}
 	c.drainReady()
-	c.transfer.to, c.dirty = to, true
-	if who != nil {
-		c.transfer.callers = append(c.transfer.callers, *who)
-	}
-	c.wake()
-	c.node.TransferLeader(to)
+	c.transfer.to, c.transfer.callers = to, append(c.transfer.callers, callers...)
+	c.quiescence.wake()
+	c.raft.dirty = true
+	c.raft.TransferLeader(to)
 }
 
-// tickTransfer ends a transfer that has timed out in raft, and counts how long proposals have waited for a
-// leader. During controlled shutdown the next attempt starts a tick later, so that waiting proposals are
-// served in between.
-func (c *Core) tickTransfer() {
-	if c.transferring() && c.leading && c.node.BasicStatus().LeadTransferee == raft.None {
-		c.endTransfer(ErrNoTransfer)
-		return
+// tick ends a transfer that has timed out in raft, and counts how long proposals have waited for a
+// leader.
+func (t *transfer) tick() (timedOut bool) {
+	if t.running() && t.raft.leading && t.raft.BasicStatus().LeadTransferee == raft.None {
+		t.end(ErrNoTransfer)
+		return true
 	}
-	if !c.transferring() && len(c.transfer.waiting) > 0 {
-		c.transfer.ticks++
+	if !t.running() && len(t.waiting) > 0 {
+		t.ticks++
 	}
-	c.maybeHandOver()
+	return false
 }
 
-// endTransfer answers the callers of the current transfer.
-func (c *Core) endTransfer(err error) {
-	for _, who := range c.transfer.callers {
-		c.answerTransfer(who, err)
+// end answers the callers of the current transfer.
+func (t *transfer) end(err error) {
+	for _, who := range t.callers {
+		t.answer(who, err)
 	}
-	c.transfer.to, c.transfer.callers, c.transfer.ticks = 0, nil, 0
+	t.to, t.callers, t.ticks = 0, nil, 0
 }
 
-func (c *Core) answerTransfer(who transferCaller, err error) {
-	c.effects().Transferred = append(c.effects().Transferred, TransferAnswer{
-		who.replyTo, Transferred{Group: c.group, Token: who.token, Err: err},
+func (t *transfer) answer(who Transfer, err error) {
+	t.out.effects().Transferred = append(t.out.effects().Transferred, TransferAnswer{
+		who.ReplyTo, Transferred{Group: t.members.group, Token: who.Token, Err: err},
 	})
 }
 
-// releaseWaiting resubmits the proposals that waited for a leadership transfer or a membership change.
-func (c *Core) releaseWaiting() {
-	t := &c.transfer
-	if len(t.waiting) == 0 || c.transferring() || c.changing() {
-		return
+// postpone holds proposals until a leadership transfer or membership change ends. Beyond maxPending they fail
+// with ErrBusy.
+func (t *transfer) postpone(requests []Propose) {
+	t.waiting = append(t.waiting, requests...)
+	for len(t.waiting) > maxPending {
+		last := len(t.waiting) - 1
+		t.out.refuse(&t.waiting[last], ErrBusy)
+		t.waiting = t.waiting[:last]
 	}
-	if !c.leading && c.leader == raft.None && t.ticks < maxLeaderless {
-		return
+}
+
+// release returns the waiting proposals, unless they should wait for the next leader to become known.
+func (t *transfer) release() (waiting []Propose) {
+	if len(t.waiting) > 0 && (t.raft.leading || t.raft.hasLeader() || t.ticks >= maxLeaderless) {
+		waiting, t.waiting, t.ticks = t.waiting, nil, 0
 	}
-	waiting := t.waiting
-	t.waiting, t.ticks = nil, 0
-	c.Propose(waiting)
+	return waiting
 }
 
 // isTransfer reports whether a request for votes comes from a replica that was asked to take over.

@@ -56,7 +56,7 @@ const (
 	// waits too, and before the election timeout.
 	followerWaitTicks = 7
 
-	// ageTicks and idleWorkTicks say when entries become old; see ages.
+	// ageTicks and idleWorkTicks say when entries become old; see retention.
 	ageTicks      = 2
 	idleWorkTicks = 5
 )

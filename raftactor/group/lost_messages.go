@@ -65,11 +65,11 @@ func (a *Actor) Waiting() (what string, position uint64) {
 	case a.bootstrap != nil || a.discarding:
 		return "the WAL", 0
 	case c == nil:
-	case c.leading && c.leadSent == c.term && c.preparer == nil, !c.caughtUp.opened,
-		c.applies.len() > 0 && c.applies.last().index > a.progress.Load():
-		return "the applier", max(c.applied, a.progress.Load())
-	case c.appends.len() > 0:
-		return "the WAL", c.appends.first().token
+	case c.raft.leading && c.proposals.leadSent == c.raft.term && c.proposals.preparer == nil,
+		!c.caughtUp.opened, c.log.applies.len() > 0 && c.log.applies.last().index > a.progress.Load():
+		return "the applier", max(c.log.applied, a.progress.Load())
+	case c.log.appends.len() > 0:
+		return "the WAL", c.log.appends.first().token
 	}
 	return "", 0
 }

@@ -3,7 +3,6 @@ package group
 import (
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -22,24 +21,40 @@ type lowDisk struct {
 	ticks   int     // since the last snapshot transfer
 	// holdsUp says that the running snapshot transfer has lacked space, so it will only wait and fail.
 	holdsUp    bool
-	checkTicks uint8 // paces maybeCancelTransfer
+	checkTicks uint8 // paces cancelsTransfer
 }
 
 // limitAppend returns the part of a MsgApp that this replica has space for, or nil to drop the message.
 // Appends beyond a refused entry are dropped, since a rejection would have the leader send it again at once.
 func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
 	d := &c.lowDisk
-	if d.refuses == nil || m.GetTerm() < c.term {
+	if d.refuses == nil || m.GetTerm() < c.raft.term {
 		return m
 	}
-	if d.term == m.GetTerm() && d.refuses(nil) {
-		if c.drainReady(); m.GetIndex() > c.last {
-			c.wake()
+	if d.goesOnRefusing(m.GetTerm()) {
+		if c.drainReady(); m.GetIndex() > c.log.last {
+			c.quiescence.wake()
 			return nil
 		}
-	} else {
-		d.term, d.ticks = 0, 0
 	}
+	limited := d.limit(m)
+	if limited != m {
+		c.quiescence.wake()
+	}
+	return limited
+}
+
+// goesOnRefusing reports whether an entry of the leader of a term was refused, and there is still no space.
+func (d *lowDisk) goesOnRefusing(term uint64) bool {
+	if d.term == term && d.refuses(nil) {
+		return true
+	}
+	d.term, d.ticks = 0, 0
+	return false
+}
+
+// limit returns m, or a copy that ends before the first entry for which there is no space.
+func (d *lowDisk) limit(m *raftpb.Message) *raftpb.Message {
 	refused := slices.IndexFunc(m.GetEntries(), func(e *raftpb.Entry) bool {
 		return e.GetType() == raftpb.EntryNormal && len(e.GetData()) > 0 && d.refuses(e.GetData())
 	})
@@ -47,7 +62,6 @@ func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
 		return m
 	}
 	d.term = m.GetTerm()
-	c.wake()
 	return &raftpb.Message{
 		Type: m.Type, From: m.From, To: m.To, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit,
 		Entries: m.Entries[:refused:refused],
@@ -56,35 +70,39 @@ func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
 
 // tickLowDisk starts a snapshot transfer from time to time while entries are refused.
 func (c *Core) tickLowDisk() {
-	d := &c.lowDisk
 	if c.snapshotTransfer.running {
-		c.maybeCancelTransfer()
-		return
+		if c.lowDisk.cancelsTransfer() {
+			c.out.effects().StopFetch = true
+			c.CatchUpFailed()
+		}
+	} else if c.raft.hasLeader() && c.lowDisk.startsTransfer(c.raft.term) {
+		c.snapshotTransfer.running = true
+		c.out.effects().CatchUps = append(c.out.effects().CatchUps, CatchUp{From: c.raft.leader})
 	}
-	if d.term == 0 || d.term != c.term || c.leader == raft.None {
-		return
+}
+
+// startsTransfer counts a tick in a term, and reports whether a snapshot transfer is due.
+func (d *lowDisk) startsTransfer(term uint64) bool {
+	if d.term == 0 || d.term != term {
+		return false
 	}
-	if d.ticks++; d.ticks%snapshotRetryTicks == 0 && d.refuses(nil) {
-		c.snapshotTransfer.running, d.holdsUp = true, true
-		c.effects().CatchUps = append(c.effects().CatchUps, CatchUp{From: c.leader})
-	}
+	d.ticks++
+	isDue := d.ticks%snapshotRetryTicks == 0 && d.refuses(nil)
+	d.holdsUp = d.holdsUp || isDue
+	return isDue
 }
 
 // spaceCheckTicks is well below the election timeout. Each check may ask the file system.
 const spaceCheckTicks = electionTicks / 2
 
-// maybeCancelTransfer cancels the running snapshot transfer if it has lacked space, and there is some now. It
-// would keep this follower awake after that has caught up by appends, and the follower would then time out on
-// its quiescent leader.
-func (c *Core) maybeCancelTransfer() {
-	d := &c.lowDisk
+// cancelsTransfer counts a tick of a snapshot transfer, and reports whether that has lacked space, and there
+// is some now. It would keep this follower awake after that has caught up by appends, and the follower would
+// then time out on its quiescent leader.
+func (d *lowDisk) cancelsTransfer() bool {
 	if d.checkTicks++; d.refuses == nil || d.checkTicks%spaceCheckTicks != 0 {
-		return
+		return false
 	}
-	if d.refuses(nil) {
-		d.holdsUp = true
-	} else if d.holdsUp {
-		c.effects().StopFetch = true
-		c.CatchUpFailed()
-	}
+	isFull := d.refuses(nil)
+	d.holdsUp = d.holdsUp || isFull
+	return d.holdsUp && !isFull
 }

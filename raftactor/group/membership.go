@@ -3,9 +3,9 @@ package group
 import (
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
 // Membership is the Raft configuration that applies from Index on, as sorted replica ids. Outgoing are the
@@ -83,24 +83,17 @@ func (m *Membership) quorum(has func(replica uint64) bool) bool {
 	return majority(m.Voters) && (!m.joint() || majority(m.Outgoing))
 }
 
-// reachable reports whether messages to a replica have a chance to arrive.
-func (c *Core) reachable(replica uint64) bool {
-	return c.connected(replica) && !slices.Contains(c.health.ignored, replica)
-}
+// reconfiguration is a leader's progress from the present membership to the target, members.want.
+//
+// Invariant: at most one change is proposed and not applied, and the voters change only if the new ones have
+// just shown that they can form a quorum (membership_voter_change.go).
+type reconfiguration struct {
+	raft    *raftNode
+	log     *replicaLog
+	members *members
+	isr     *isr
 
-// connected is like reachable, but includes the replicas of stalled nodes.
-func (c *Core) connected(replica uint64) bool {
-	_, gone := c.offlineReplicas[replica]
-	return replica == c.replica || !gone && c.alive(c.nodeOf(replica))
-}
-
-func (c *Core) unreachable(replica uint64) bool { return !c.reachable(replica) }
-
-// wanted is the target membership and the progress towards it. open is set while the current membership
-// differs from it, or has not been compared yet.
-type wanted struct {
-	Want
-	open     bool
+	open     bool   // the membership differs from the target, or has not been compared yet
 	proposed uint64 // index of the last change that was proposed; the next one waits until it is applied
 	// sealedBy is the end of the log when this leader applied a change: committing an entry beyond it seals
 	// the change. 0 if none was applied since it leads.
@@ -111,66 +104,74 @@ type wanted struct {
 // Want sets the target membership, which the leader approaches step by step. A target with an older epoch
 // than the present one is ignored.
 func (c *Core) Want(w Want) {
-	if w.Epoch < c.want.Epoch {
+	if w.Epoch < c.members.want.Epoch {
 		return
 	}
-	if w.Epoch > c.want.Epoch {
+	if w.Epoch > c.members.want.Epoch {
 		c.TellMembers()
 	}
-	c.want.Want, c.want.open, c.want.probe = w, true, 0
-	if c.leading {
-		c.wake()
-	}
-}
-
-// tickMembers updates the ISR and retries a pending membership change.
-func (c *Core) tickMembers() {
-	if c.leading {
-		c.isr.tick(c.hard.Commit, c.now)
-		c.updateISR()
-		c.maybeChangeMembers()
+	c.members.want, c.reconfiguration.open, c.reconfiguration.probe = w, true, 0
+	if c.raft.leading {
+		c.quiescence.wake()
 	}
 }
 
 // maybeChangeMembers proposes the next step from the present membership to the one that is wanted. Raft takes
 // one change at a time, and only once the one before is applied; until then there is nothing to do.
 func (c *Core) maybeChangeMembers() {
-	if !c.leading || c.preparer == nil || c.transferring() || c.applied < c.want.proposed {
+	if !c.raft.leading || c.proposals.preparer == nil || c.transfer.running() ||
+		c.log.applied < c.reconfiguration.proposed {
 		return
 	}
 	if c.members.joint() {
 		c.leaveJoint()
 		return
 	}
-	if !c.wants() {
+	if !c.reconfiguration.wants() {
 		c.seal()
 		return
 	}
-	awaitsRepair := c.awaitsRepair()
+	awaitsRepair := c.reconfiguration.awaitsRepair()
 	if awaitsRepair {
-		c.wake() // No message announces the end of a repair.
+		c.quiescence.wake() // No message announces the end of a repair.
 	}
-	step := LeaderView{
-		Leader: c.replica, Term: c.term, Voters: c.members.Voters, Learners: c.members.Learners,
-		NodeOf: c.nodeOf, InSync: c.isr.has, CanVote: c.canVote, AwaitsRepair: awaitsRepair,
-	}.NextStep(c.want.Want)
-	c.want.open = !step.Done
+	step := c.reconfiguration.nextStep(c.proposals.preparer, awaitsRepair)
 	if step.Transfer {
-		c.beginTransfer(c.successor(c.want.Voters), nil)
+		c.beginTransfer(c.transfer.successor(c.members.want.Voters))
 	}
-	changes := step.Changes
-	if len(changes) == 0 || !c.mayPropose(changes) {
-		c.seal()
+	allowed, needsProbe := c.reconfiguration.mayPropose(step.Changes)
+	if allowed {
+		c.proposeChange(confChangeOf(step.Changes))
 		return
 	}
-	change := &raftpb.ConfChangeV2{}
-	for _, one := range changes {
-		change.Changes = append(change.Changes, &raftpb.ConfChangeSingle{Type: &one.Kind, NodeId: &one.Replica})
+	if needsProbe && c.raft.Propose(nil) == nil { // Raft drops the probe if the leadership is ending.
+		c.raft.dirty = true
+		c.drainReady()
+		c.reconfiguration.probe = c.log.last
+	}
+	c.seal()
+}
+
+// nextStep returns the next step towards the target, and notes whether that is reached.
+func (r *reconfiguration) nextStep(preparer applier.Preparer, awaitsRepair bool) MembershipStep {
+	step := LeaderView{
+		Leader: r.raft.replica, Term: r.raft.term, Voters: r.members.Voters, Learners: r.members.Learners,
+		NodeOf: r.members.nodeOf, InSync: r.isr.has, AwaitsRepair: awaitsRepair,
+		CanVote: func(learner uint64) bool { return !isRemoved(preparer, learner) && r.canVote(learner) },
+	}.NextStep(r.members.want)
+	r.open = !step.Done
+	return step
+}
+
+func confChangeOf(changes []MemberChange) *raftpb.ConfChangeV2 {
+	conf := &raftpb.ConfChangeV2{}
+	for _, change := range changes {
+		conf.Changes = append(conf.Changes, &raftpb.ConfChangeSingle{Type: &change.Kind, NodeId: &change.Replica})
 	}
 	if len(changes) > 1 {
-		change.Transition = raftpb.ConfChangeTransitionJointExplicit.Enum()
+		conf.Transition = raftpb.ConfChangeTransitionJointExplicit.Enum()
 	}
-	c.proposeChange(change)
+	return conf
 }
 
 // changing reports whether a membership change that this leader has proposed is uncommitted. Proposals wait
@@ -186,11 +187,11 @@ func (c *Core) maybeChangeMembers() {
 //
 // A removed replica has nothing after the change if no entry follows it: once the change is applied, the
 // leader sends it nothing more.
-func (c *Core) changing() bool { return c.leading && c.handed < c.want.proposed }
+func (r *reconfiguration) changing() bool { return r.raft.leading && r.log.handed < r.proposed }
 
 // seal adds an empty entry after a membership change, unless another entry follows. Until that is
 // committed, sealed returns false, and removed replicas must be kept. Commit indexes become durable only with
-// the entries that come after them, see storageAppend, so a change can be lost when all lose power at the
+// the entries that come after them, see replicaLog.update, so a change can be lost when all lose power at the
 // wrong moment:
 //
 //	1, 4 (stay)                                2, 3 (are removed)
@@ -201,60 +202,53 @@ func (c *Core) changing() bool { return c.leading && c.handed < c.want.proposed 
 // A replica that acknowledges an entry proposed after the commit of the change has also stored that commit
 // index. If a leader applied the change before it was elected, the first entry of its term seals it.
 func (c *Core) seal() {
-	if c.want.sealedBy == 0 || c.last > c.want.sealedBy {
+	if c.reconfiguration.sealedBy == 0 || c.log.last > c.reconfiguration.sealedBy {
 		return
 	}
-	c.ignore(c.node.Propose(nil))
-	c.dirty = true
+	ignore(c.raft.Propose(nil))
+	c.raft.dirty = true
 	c.drainReady()
 }
 
 // sealed reports whether a quorum of the current voters durably knows that the last membership change is
 // committed.
-func (c *Core) sealed() bool { return c.handed > c.want.sealedBy }
+func (r *reconfiguration) sealed() bool { return r.log.handed > r.sealedBy }
 
 // wants reports whether the membership may have to be changed.
-func (c *Core) wants() bool { return c.want.open && c.want.appliesIn(c.term) }
+func (r *reconfiguration) wants() bool { return r.open && r.members.want.appliesIn(r.raft.term) }
+
+// isSettled reports whether this replica leads, and the target is durably in force.
+func (r *reconfiguration) isSettled() bool {
+	return r.raft.leading && !r.open && !r.members.joint() && r.log.applied >= r.proposed && r.sealed()
+}
 
 // leaveJoint ends joint consensus. A leader that is not among the new voters transfers its leadership first.
 // Otherwise it would step down as soon as it applies the change. The others may not know of that commit yet,
 // and may need the vote of a replica that has a longer log than theirs but cannot campaign itself.
 func (c *Core) leaveJoint() {
 	if !slices.Contains(c.members.Voters, c.replica) {
-		c.beginTransfer(c.successor(c.members.Voters), nil)
+		c.beginTransfer(c.transfer.successor(c.members.Voters))
 		return
 	}
 	c.proposeChange(&raftpb.ConfChangeV2{})
 }
 
 func (c *Core) proposeChange(change *raftpb.ConfChangeV2) {
-	c.ignore(c.node.ProposeConfChange(change))
-	c.dirty = true
+	ignore(c.raft.ProposeConfChange(change))
+	c.raft.dirty = true
 	c.drainReady()
-	c.want.proposed = c.last
+	c.reconfiguration.proposed = c.log.last
 }
 
 // changedMembers takes over a membership that raft has switched to.
 func (c *Core) changedMembers(index uint64, conf *raftpb.ConfState) {
-	c.members = membershipOf(index, conf)
-	if c.leading {
-		c.want.sealedBy = c.last
+	c.members.Membership = membershipOf(index, conf)
+	if c.raft.leading {
+		c.reconfiguration.sealedBy = c.log.last
 	}
 	c.isr.announced = false
-	c.want.open, c.want.probe = len(c.want.Voters) > 0, 0
+	c.reconfiguration.open, c.reconfiguration.probe = len(c.members.want.Voters) > 0, 0
 	c.commitNotifier.takers = nil
-	c.wake()
-	c.updateISR()
-}
-
-// peersMatch returns the lowest match index of the reachable peers. With includeUnreachable it also counts
-// unreachable data replicas. Only a leader may call it.
-func (c *Core) peersMatch(includeUnreachable bool) uint64 {
-	match := c.last
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		if id != c.replica && (includeUnreachable && !IsWitness(id) || c.reachable(id)) {
-			match = min(match, pr.Match)
-		}
-	})
-	return match
+	c.quiescence.wake()
+	c.isr.update(c.now)
 }

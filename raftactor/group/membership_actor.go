@@ -40,7 +40,7 @@ func (a *Actor) describe(c *kit.Context, m DescribeMembers) {
 		if !described.Leads {
 			continue
 		}
-		if a.core.reachable(one.Replica) {
+		if a.core.members.reachable(one.Replica) {
 			one.LastContact = c.Now()
 		}
 		if ticks, is := behind[one.Replica]; is {
@@ -73,7 +73,7 @@ func (a *Actor) performMembership(c *kit.Context, effects *Effects) {
 	}
 	if effects.CaughtUp { // in this order: an actor that is built after the message finds it in the status
 		c.Guard(func() { a.config.Status.caughtUp.Store(true) })
-		a.config.Events.Tell(CaughtUp{Group: a.config.Group, Term: a.core.term})
+		a.config.Events.Tell(CaughtUp{Group: a.config.Group, Term: a.core.raft.term})
 	}
 	if effects.StopFetch {
 		a.stopFetch(c)

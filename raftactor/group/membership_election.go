@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -35,28 +34,32 @@ import (
 
 // askWitnesses sends a PreVote to each witness learner, which an entry not known to be committed may have
 // promoted.
-func (c *Core) askWitnesses() {
-	if c.last == c.hard.Commit || !c.members.votes(c.replica) {
+func (e *election) askWitnesses() {
+	if e.log.last == e.log.hard.Commit || !e.members.votes(e.raft.replica) {
 		return
 	}
-	for _, id := range c.members.Learners {
-		if IsWitness(id) && c.reachable(id) {
-			c.effects().Send = append(c.effects().Send, &raftpb.Message{
-				Type: raftpb.MsgPreVote.Enum(), From: new(c.replica), To: new(id), Term: new(c.term + 1),
-				Index: new(c.last), LogTerm: new(c.election.lastTerm),
-			})
+	for _, id := range e.members.Learners {
+		if IsWitness(id) && e.members.reachable(id) {
+			e.sendPreVote(id)
 		}
 	}
 }
 
+// sendPreVote sends a PreVote that is no part of a campaign.
+func (e *election) sendPreVote(to uint64) {
+	m := newMessage(raftpb.MsgPreVote, e.raft.replica, to, e.raft.term+1)
+	m.Index, m.LogTerm = new(e.log.last), new(e.log.lastTerm)
+	e.out.send(m)
+}
+
 // attachCommit adds the index and term of the last committed entry to a vote response. It adds nothing while
 // appends are pending, because they may replace the entry at that index.
-func (c *Core) attachCommit(m *raftpb.Message) {
-	if !carriesCommit(m) || c.appends.len() > 0 {
+func (l *replicaLog) attachCommit(m *raftpb.Message) {
+	if !carriesCommit(m) || l.appends.len() > 0 {
 		return
 	}
-	index := c.hard.Commit
-	if term, err := c.tail.Term(index); err == nil {
+	index := l.hard.Commit
+	if term, err := l.tail.Term(index); err == nil {
 		m.Commit, m.LogTerm = &index, &term
 	}
 }
@@ -70,20 +73,22 @@ func (c *Core) learnCommitted(m *raftpb.Message) {
 		return
 	}
 	c.drainReady()
-	if c.leader != raft.None || m.GetCommit() <= c.hard.Commit {
-		return
+	if !c.raft.hasLeader() && c.log.commitsChange(logEnd{m.GetLogTerm(), m.GetCommit()}) {
+		c.raft.step(&raftpb.Message{
+			Type: raftpb.MsgHeartbeat.Enum(), From: m.From, To: m.To, Term: new(c.raft.term), Commit: m.Commit,
+		})
+		c.raft.forgetLeader()
 	}
-	news, err := c.tail.Entries(c.hard.Commit+1, m.GetCommit()+1, math.MaxUint64)
-	if err != nil || news[len(news)-1].GetTerm() != m.GetLogTerm() {
-		return
+}
+
+// commitsChange reports whether the log has an entry, and committing it would commit a membership change.
+func (l *replicaLog) commitsChange(entry logEnd) bool {
+	if entry.index <= l.hard.Commit {
+		return false
 	}
-	if !slices.ContainsFunc(news, func(e *raftpb.Entry) bool { return e.GetType() != raftpb.EntryNormal }) {
-		return
-	}
-	c.stepRaft(&raftpb.Message{
-		Type: raftpb.MsgHeartbeat.Enum(), From: m.From, To: m.To, Term: new(c.term), Commit: m.Commit,
-	})
-	c.ignore(c.node.ForgetLeader())
+	news, err := l.tail.Entries(l.hard.Commit+1, entry.index+1, math.MaxUint64)
+	return err == nil && endAt(news[len(news)-1]) == entry &&
+		slices.ContainsFunc(news, func(e *raftpb.Entry) bool { return e.GetType() != raftpb.EntryNormal })
 }
 
 // carriesCommit reports whether m is a vote response that carries the commit index: any rejection, and any

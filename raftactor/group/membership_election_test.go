@@ -19,12 +19,12 @@ func TestARefusalNamesNothingThatMayBeReplaced(t *testing.T) {
 	s.Propose([]Propose{{Request: []byte("a")}})
 	s.run()
 	m := refusal()
-	if s.attachCommit(m); m.Commit != nil {
+	if s.log.attachCommit(m); m.Commit != nil {
 		t.Errorf("got that %d is committed while an append is under way", m.GetCommit())
 	}
 	s.storage(nil)
 	m = refusal()
-	if s.attachCommit(m); m.GetCommit() != s.last {
-		t.Errorf("got that %d is committed, want %d", m.GetCommit(), s.last)
+	if s.log.attachCommit(m); m.GetCommit() != s.log.last {
+		t.Errorf("got that %d is committed, want %d", m.GetCommit(), s.log.last)
 	}
 }

@@ -12,15 +12,15 @@ import (
 // before them in the log.
 
 // isRemoved reports whether an entry that was proposed ends the membership of a replica.
-func (c *Core) isRemoved(replica uint64) bool {
-	membership, is := c.preparer.(applier.MembershipPreparer)
+func isRemoved(preparer applier.Preparer, replica uint64) bool {
+	membership, is := preparer.(applier.MembershipPreparer)
 	return is && !membership.Belongs(replica)
 }
 
 // removesVoter reports whether a request would remove a replica whose vote may still be needed.
-func (c *Core) removesVoter(request any) bool {
-	membership, is := c.preparer.(applier.MembershipPreparer)
-	return is && slices.ContainsFunc(c.members.allVoters(), func(id uint64) bool {
+func (ps *proposals) removesVoter(request any) bool {
+	membership, is := ps.preparer.(applier.MembershipPreparer)
+	return is && slices.ContainsFunc(ps.members.allVoters(), func(id uint64) bool {
 		return membership.Removes(request, id)
 	})
 }

@@ -13,9 +13,9 @@ func TestTargetAppliesOnlyInItsTermAndEpoch(t *testing.T) {
 		voters int
 	}{
 		{Want{Voters: upTo(2), Epoch: 7, Term: NoTerm}, 3},
-		{Want{Voters: upTo(2), Epoch: 7, Term: core.term - 1}, 3},
-		{Want{Voters: upTo(2), Epoch: 6, Term: core.term}, 3},
-		{Want{Voters: upTo(2), Epoch: 7, Term: core.term}, 2},
+		{Want{Voters: upTo(2), Epoch: 7, Term: core.raft.term - 1}, 3},
+		{Want{Voters: upTo(2), Epoch: 6, Term: core.raft.term}, 3},
+		{Want{Voters: upTo(2), Epoch: 7, Term: core.raft.term}, 2},
 	} {
 		g.setWant(test.want)
 		g.pass(electionTicks + quiesceTicks)

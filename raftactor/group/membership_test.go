@@ -12,19 +12,19 @@ func TestProposalsWaitForAChangeOfTheMembers(t *testing.T) {
 	c, leader := g.cluster, g.leader
 	c.want = Want{Voters: []uint64{leader.id}}
 	g.setWant(c.want)
-	for !leader.core.changing() {
+	for !leader.core.reconfiguration.changing() {
 		if !g.event() {
 			t.Fatal("no change is under way")
 		}
 	}
-	last := leader.core.last
+	last := leader.core.log.last
 	c.token++
 	c.open[c.token] = "held"
 	leader.core.Propose([]Propose{{Request: "held", Token: c.token}})
 	leader.run()
 	c.collect(leader)
-	if leader.core.last != last {
-		t.Fatalf("got entry %d after the change at %d, want none before that is committed", leader.core.last, last)
+	if leader.core.log.last != last {
+		t.Fatalf("got entry %d after the change at %d, want none before that is committed", leader.core.log.last, last)
 	}
 	c.heal()
 	c.verify()
@@ -39,7 +39,7 @@ func TestChangeThatIsDoneOutlivesALossOfPower(t *testing.T) {
 	for stay := 1; stay <= 2; stay++ {
 		c := newCluster(t, uint64(stay), 3)
 		c.heal()
-		i := slices.IndexFunc(c.replicas, func(r *replica) bool { return r.core.preparer != nil })
+		i := slices.IndexFunc(c.replicas, func(r *replica) bool { return r.core.proposals.preparer != nil })
 		leader := c.replicas[i]
 		var left []*replica
 		c.want = Want{}
@@ -77,7 +77,7 @@ func TestChangeThatIsDoneOutlivesALossOfPower(t *testing.T) {
 		for _, r := range left {
 			c.boot(r)
 		}
-		leads := func(r *replica) bool { return r.core.preparer != nil }
+		leads := func(r *replica) bool { return r.core.proposals.preparer != nil }
 		for tick := 0; !slices.ContainsFunc(left, leads); tick++ {
 			if tick > 20*electionTicks {
 				t.Fatalf("nobody leads the %d that stay:\n%s", stay, c.describe())
@@ -112,7 +112,7 @@ func TestChangeThatIsDoneOutlivesALossOfPower(t *testing.T) {
 func TestLeaderStaysAwakeForALearnerThatIsBack(t *testing.T) {
 	c := newCluster(t, 1, 4)
 	c.heal()
-	leader := c.replicas[slices.IndexFunc(c.replicas, func(r *replica) bool { return r.core.preparer != nil })]
+	leader := c.replicas[slices.IndexFunc(c.replicas, func(r *replica) bool { return r.core.proposals.preparer != nil })]
 	learner := c.replica(4)
 	rest := func() {
 		for range 2 * electionTicks {
@@ -127,13 +127,13 @@ func TestLeaderStaysAwakeForALearnerThatIsBack(t *testing.T) {
 	leader.core.Want(c.want)
 	leader.run()
 	rest()
-	if leader.core.awake || leader.core.peersMatch(true) != leader.core.last || leader.core.members.votes(4) {
+	if leader.core.quiescence.awake || leader.core.retention.peersMatch(true) != leader.core.log.last || leader.core.members.votes(4) {
 		t.Fatalf("want a leader that sleeps beside a learner that has everything:\n%s", c.describe())
 	}
 	c.changeLink(leader, learner)
 	c.network = nil
 	rest()
-	if !c.settled() || leader.core.awake {
-		t.Fatalf("got awake %t, want four voters that sleep:\n%s", leader.core.awake, c.describe())
+	if !c.settled() || leader.core.quiescence.awake {
+		t.Fatalf("got awake %t, want four voters that sleep:\n%s", leader.core.quiescence.awake, c.describe())
 	}
 }

@@ -1,11 +1,6 @@
 package group
 
-import (
-	"slices"
-
-	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/tracker"
-)
+import "slices"
 
 // The old voters commit a change of the voters, and from then on every commit needs a majority of the new
 // ones. If the new voters have no majority, the group stops and cannot even take the change back. This file
@@ -60,58 +55,37 @@ func voterChangeOf(voters []uint64, changes []MemberChange) (v voterChange, diff
 	return v, len(v.promoted) > 0 || len(after) < len(voters)
 }
 
-// mayPropose reports whether the leader may propose membership changes now. If they lack only a probe,
-// it appends one.
-func (c *Core) mayPropose(changes []MemberChange) bool {
-	change, differs := voterChangeOf(c.members.Voters, changes)
+// mayPropose reports whether the leader may propose membership changes now, or lacks only a probe for them.
+func (r *reconfiguration) mayPropose(changes []MemberChange) (allowed, needsProbe bool) {
+	change, differs := voterChangeOf(r.members.Voters, changes)
 	switch {
 	case !differs:
-		return true
-	case !c.keepsQuorum(change, c.available):
-		return false
-	case c.want.probe == 0:
-		c.appendProbe()
-		return false
+		return len(changes) > 0, false
+	case !r.keepsQuorum(change, r.isr.available):
+		return false, false
+	case r.probe == 0:
+		return false, true
 	}
-	confirmed := func(id uint64) bool { return c.available(id) && c.hasProbe(id) }
-	return c.members.quorum(c.hasProbe) && c.keepsQuorum(change, confirmed)
+	hasProbe := func(id uint64) bool { return r.raft.progressOf(id).Match >= r.probe }
+	confirmed := func(id uint64) bool { return r.isr.available(id) && hasProbe(id) }
+	return r.members.quorum(hasProbe) && r.keepsQuorum(change, confirmed), false
 }
 
 // keepsQuorum reports whether the replicas for which has is true are enough for a change of the voters.
-func (c *Core) keepsQuorum(change voterChange, has func(replica uint64) bool) bool {
+func (r *reconfiguration) keepsQuorum(change voterChange, has func(replica uint64) bool) bool {
 	if slices.ContainsFunc(change.promoted, func(id uint64) bool { return !has(id) }) {
 		return false
 	}
-	leaves := func(id uint64) bool { return !slices.Contains(c.want.Voters, id) }
-	awaited := func(id uint64) bool { return !has(id) && (len(c.members.Voters) > 1 || c.reachable(id)) }
-	if len(change.promoted) == 0 || slices.ContainsFunc(c.members.Voters, leaves) ||
-		!slices.ContainsFunc(c.want.Voters, awaited) {
+	leaves := func(id uint64) bool { return !slices.Contains(r.members.want.Voters, id) }
+	awaited := func(id uint64) bool { return !has(id) && (len(r.members.Voters) > 1 || r.members.reachable(id)) }
+	if len(change.promoted) == 0 || slices.ContainsFunc(r.members.Voters, leaves) ||
+		!slices.ContainsFunc(r.members.want.Voters, awaited) {
 		return change.after.quorum(has)
 	}
 	return change.after.quorum(func(id uint64) bool { return has(id) && id != change.promoted[0] })
 }
 
 // available reports whether a replica keeps up with the leader, as far as the leader knows.
-func (c *Core) available(replica uint64) bool {
-	return c.isr.has(replica) || IsWitness(replica) && c.reachable(replica)
-}
-
-// appendProbe appends the probe. If raft drops it, because the leadership is ending, there is none.
-func (c *Core) appendProbe() {
-	if c.node.Propose(nil) != nil {
-		return
-	}
-	c.dirty = true
-	c.drainReady()
-	c.want.probe = c.last
-}
-
-// hasProbe reports whether a replica has the probe on disk.
-func (c *Core) hasProbe(replica uint64) (has bool) {
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		if id == replica {
-			has = pr.Match >= c.want.probe
-		}
-	})
-	return has
+func (s *isr) available(replica uint64) bool {
+	return s.has(replica) || IsWitness(replica) && s.members.reachable(replica)
 }

@@ -21,7 +21,7 @@ func newGrowingGroup(t *testing.T, voters, learners int) *growingGroup {
 	ids := upTo(voters + learners)
 	g := &growingGroup{cluster: newClusterOf(t, 1, ids, ids[:voters]), silent: map[uint64]bool{}}
 	g.heal()
-	g.leader = g.replicas[slices.IndexFunc(g.replicas, func(r *replica) bool { return r.core.preparer != nil })]
+	g.leader = g.replicas[slices.IndexFunc(g.replicas, func(r *replica) bool { return r.core.proposals.preparer != nil })]
 	if g.leader.id != 1 {
 		g.leader.core.Transfer(Transfer{To: 1})
 		g.leader.run()
@@ -101,7 +101,7 @@ func (g *growingGroup) commits() bool {
 	request := fmt.Sprint("p", g.token)
 	g.open[g.token] = request
 	for _, r := range g.replicas {
-		if r.core.preparer != nil && !g.silent[r.id] {
+		if r.core.proposals.preparer != nil && !g.silent[r.id] {
 			g.leader = r
 		}
 	}
@@ -183,14 +183,14 @@ func TestLearnerMayLoseItsDiskAtAnyMomentOfItsPromotion(t *testing.T) {
 func TestSecondVoterIsNeededOnceItHasAcknowledgedTheProbe(t *testing.T) {
 	for events, more := 0, true; more; events++ {
 		g := newGrowingGroup(t, 1, 1)
-		probe := g.leader.core.last + 1
+		probe := g.leader.core.log.last + 1
 		g.setWant(Want{Voters: []uint64{1, 2}})
 		for range events {
 			more = g.event()
 		}
 		g.collect(g.replica(2))
 		g.silent[2] = true
-		acknowledged := g.replica(2).core.tail.Last() >= probe
+		acknowledged := g.replica(2).core.log.tail.Last() >= probe
 		if commits := g.commits(); commits == acknowledged {
 			t.Fatalf("after %d events: probe acknowledged %t, group commits %t:\n%s",
 				events, acknowledged, commits, g.describe())

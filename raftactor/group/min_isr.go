@@ -23,15 +23,15 @@ type minISRWaiter struct {
 }
 
 // answerMinISRWaiters answers the AwaitMinISR requests that have succeeded or can no longer succeed.
-func (c *Core) answerMinISRWaiters() {
-	if len(c.minISRWaiters) == 0 {
+func (ps *proposals) answerMinISRWaiters(inSync *isr) {
+	if len(ps.minISRWaiters) == 0 {
 		return
 	}
-	c.minISRWaiters = slices.DeleteFunc(c.minISRWaiters, func(w minISRWaiter) bool {
-		have, coming := c.countReplicas(w.index)
+	ps.minISRWaiters = slices.DeleteFunc(ps.minISRWaiters, func(w minISRWaiter) bool {
+		have, coming := inSync.countReplicas(w.index)
 		var err error
 		switch {
-		case c.preparer == nil:
+		case ps.preparer == nil:
 			err = ErrLostLeadership
 		case have >= w.minISR:
 		case have+coming < w.minISR:
@@ -39,23 +39,23 @@ func (c *Core) answerMinISRWaiters() {
 		default:
 			return false
 		}
-		c.tell(w.waiter.ReplyTo, Proposed{Token: w.waiter.Token, Err: err})
+		ps.out.tell(w.waiter, nil, err)
 		return true
 	})
-	if len(c.minISRWaiters) == 0 {
-		c.minISRWaiters = nil
+	if len(ps.minISRWaiters) == 0 {
+		ps.minISRWaiters = nil
 	}
 }
 
 // countReplicas returns how many data voters have the log up to index on disk, and how many others are in the
 // ISR and so will have it soon.
-func (c *Core) countReplicas(index uint64) (have, coming int) {
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+func (s *isr) countReplicas(index uint64) (have, coming int) {
+	s.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 		switch {
-		case !c.members.votes(id) || IsWitness(id):
+		case !s.members.votes(id) || IsWitness(id):
 		case pr.Match >= index:
 			have++
-		case c.isr.has(id):
+		case s.has(id):
 			coming++
 		}
 	})

@@ -12,17 +12,17 @@ type offlineReplicas map[uint64]uint64
 // term is 0 if the replica never reached a term; then it cannot be the leader, and the report always counts.
 func (c *Core) ReplicaLost(replica, term uint64) {
 	c.drainReady() // a message of this turn may have changed who leads
-	if replica == c.replica || term != 0 && replica == c.leader && c.term > term {
+	if replica == c.replica || term != 0 && replica == c.raft.leader && c.raft.term > term {
 		return
 	}
-	if c.offlineReplicas == nil {
-		c.offlineReplicas = make(offlineReplicas)
+	if c.members.offline == nil {
+		c.members.offline = make(offlineReplicas)
 	}
-	c.offlineReplicas[replica] = term
+	c.members.offline[replica] = term
 	c.replicaChanged(replica, false)
 	c.updateIgnored()
-	if c.leading {
-		c.sendHeartbeat(replica)
+	if c.raft.leading {
+		c.commitNotifier.sendHeartbeat(replica)
 	}
 }
 
@@ -30,17 +30,13 @@ func (c *Core) ReplicaLost(replica, term uint64) {
 // a voter on a healthy node is heard when it campaigns.
 func (c *Core) ReplicaBack(replica uint64) {
 	c.drainReady()
-	if _, offline := c.offlineReplicas[replica]; offline {
-		delete(c.offlineReplicas, replica)
-		c.replicaChanged(replica, c.connected(replica))
+	if _, offline := c.members.offline[replica]; offline {
+		delete(c.members.offline, replica)
+		c.replicaChanged(replica, c.members.connected(replica))
 		c.updateIgnored()
-	} else if c.leading {
-		c.sendHeartbeat(replica)
+	} else if c.raft.leading {
+		c.commitNotifier.sendHeartbeat(replica)
 	}
-}
-
-func (c *Core) onProbation(replica uint64) bool {
-	return c.probation != nil && c.probation(c.group, replica)
 }
 
 // accept reports whether to process m, and if so marks its sender as online. It rejects late messages that an

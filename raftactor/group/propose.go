@@ -4,12 +4,45 @@ import (
 	"fmt"
 	"slices"
 
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
 )
+
+// proposals takes a request from its arrival to the applier, which answers it. A request is in one place:
+//
+//	offered ─► blocked, under backpressure ─► prepared ─► waiters, in raft's log ─► handed to the applier
+//
+// Invariant: each request is answered exactly once, and all that the Preparer has prepared enters the log.
+type proposals struct {
+	raft    *raftNode
+	log     *replicaLog
+	members *members
+	out     *outbox
+
+	preparer applier.Preparer // nil unless this replica leads and is ready
+	leadSent uint64           // the term that the machine has been asked to lead
+
+	offered         []Propose
+	blocked         queue[blockedProposal]
+	prepared        queue[prepared]
+	preparedBytes   int64
+	entriesPrepared int                   // of prepared, those that become entries
+	sums            []wal.Sum             // of the current proposals, see stepProposal
+	waiters         queue[applier.Waiter] // ordered by index; all belong to the present term
+	minISRWaiters   []minISRWaiter        // usually nil
+	pending         load                  // prepared in this term, and not applied
+	pinsMuch        bool                  // see Propose.PinsMuch; of any entry that is not handed over
+}
+
+// load is a number of proposals and their bytes.
+type load struct {
+	count int
+	bytes int64
+}
 
 // prepared is a request that is about to enter the log, or that waits for what entered before it.
 type prepared struct {
@@ -31,111 +64,103 @@ type prepared struct {
 //
 // So submit treats a drop as a bug.
 func (c *Core) Propose(requests []Propose) {
-	if c.transferring() || c.changing() || len(c.transfer.waiting) > 0 {
-		c.postpone(requests)
+	if c.holdsProposals() || len(c.transfer.waiting) > 0 {
+		c.transfer.postpone(requests)
 		return
 	}
-	c.offered = requests
+	c.proposals.offered = requests
 	c.drainReady()
-	for len(c.offered) > 0 {
-		if _, awaitsISR := c.offered[0].Request.(AwaitMinISR); c.preparer == nil || awaitsISR ||
-			c.blocked.len() == 0 && !c.full() {
-			c.offer(&c.offered[0])
-		} else {
-			c.enqueue(&c.offered[0])
-		}
-		c.offered = c.offered[1:] // from here on it is in prepared or in the answers
-		if c.preparedBytes >= maxStepBytes {
+	for len(c.proposals.offered) > 0 {
+		if c.proposals.takeOffered(); c.proposals.preparedBytes >= maxStepBytes {
 			c.submit()
 		}
 	}
-	c.offered = nil
+	c.proposals.offered = nil
 	c.submit()
 }
 
-// postpone holds proposals until a leadership transfer or membership change ends. Beyond maxPending they fail
-// with ErrBusy.
-func (c *Core) postpone(requests []Propose) {
-	c.transfer.waiting = append(c.transfer.waiting, requests...)
-	for len(c.transfer.waiting) > maxPending {
-		last := len(c.transfer.waiting) - 1
-		c.answer(&c.transfer.waiting[last], nil, ErrBusy)
-		c.transfer.waiting = c.transfer.waiting[:last]
+// holdsProposals reports whether proposals wait for a leadership transfer or a membership change.
+func (c *Core) holdsProposals() bool { return c.transfer.running() || c.reconfiguration.changing() }
+
+// takeOffered prepares, blocks or answers the first offered request.
+func (ps *proposals) takeOffered() {
+	p := &ps.offered[0]
+	_, awaitsISR := p.Request.(AwaitMinISR)
+	if ps.preparer == nil || awaitsISR || ps.blocked.len() == 0 && !ps.full() {
+		ps.offer(p)
+	} else {
+		ps.enqueue(p)
 	}
+	ps.offered = ps.offered[1:] // only now, so that a panic of the Preparer leaves it to abandon
 }
 
 // offer prepares one request, or answers it.
-func (c *Core) offer(p *Propose) {
+func (ps *proposals) offer(p *Propose) {
 	progress.Advance()
+	waiter := applier.Waiter{ReplyTo: p.ReplyTo, Token: p.Token}
 	await, awaitsISR := p.Request.(AwaitMinISR)
 	switch {
-	case c.preparer == nil:
-		c.answer(p, nil, ErrNotLeader{Leader: c.leader, Term: c.term})
+	case ps.preparer == nil:
+		ps.out.refuse(p, ps.raft.notLeader())
 		return
 	case awaitsISR:
-		waiter := applier.Waiter{ReplyTo: p.ReplyTo, Token: p.Token}
-		c.minISRWaiters = append(c.minISRWaiters, minISRWaiter{await.MinISR, c.handed, waiter})
+		ps.minISRWaiters = append(ps.minISRWaiters, minISRWaiter{await.MinISR, ps.log.handed, waiter})
 		return
 	}
-	r := c.prepare(p.Request)
-	waiter := applier.Waiter{ReplyTo: p.ReplyTo, Token: p.Token}
+	r := ps.prepare(p.Request)
 	switch {
 	case r.Confirm:
 		waiter.Wait, waiter.Answer, waiter.Err = true, r.Answer, r.Err
-		c.confirm(waiter)
+		ps.confirm(waiter)
 	case r.Err != nil:
-		c.answer(p, nil, r.Err)
+		ps.out.refuse(p, r.Err)
 	case len(r.Data) > 0:
-		c.pinsMuch = c.pinsMuch || p.PinsMuch
-		c.pending.count++
-		c.pending.bytes += int64(len(r.Data))
-		c.preparedBytes += int64(len(r.Data))
-		c.push(prepared{r.Data, r.Sum, waiter})
+		ps.pinsMuch = ps.pinsMuch || p.PinsMuch
+		ps.pending.count++
+		ps.pending.bytes += int64(len(r.Data))
+		ps.preparedBytes += int64(len(r.Data))
+		ps.push(prepared{r.Data, r.Sum, waiter})
 	case r.Wait:
 		waiter.Wait, waiter.Answer = true, r.Answer
-		c.push(prepared{waiter: waiter})
+		ps.push(prepared{waiter: waiter})
 	default:
-		c.answer(p, r.Answer, nil)
+		ps.out.tell(waiter, r.Answer, nil)
 	}
 }
 
 // prepare turns a request into an entry, an immediate response or a leadership check.
-func (c *Core) prepare(request any) applier.Prepared {
+func (ps *proposals) prepare(request any) applier.Prepared {
 	confirm, is := request.(Confirm)
 	switch {
-	case !is && c.removesVoter(request):
+	case !is && ps.removesVoter(request):
 		return applier.Prepared{Err: ErrStillVoter}
 	case !is:
-		return c.preparer.Prepare(request)
-	case confirm.Term != 0 && confirm.Term != c.term:
-		return applier.Prepared{Err: ErrNotLeader{Leader: c.leader, Term: c.term}}
+		return ps.preparer.Prepare(request)
+	case confirm.Term != 0 && confirm.Term != ps.raft.term:
+		return applier.Prepared{Err: ps.raft.notLeader()}
 	}
 	return applier.Prepared{Confirm: true}
 }
 
 // confirm makes w wait until an entry that is appended now is applied. One entry serves all confirmations of
 // a batch, because they all arrived before it entered the log.
-func (c *Core) confirm(w applier.Waiter) {
+func (ps *proposals) confirm(w applier.Waiter) {
 	p := prepared{waiter: w}
-	if c.entriesPrepared == 0 {
+	if ps.entriesPrepared == 0 {
 		p.data = noBytes
 	}
-	c.push(p)
+	ps.push(p)
 }
 
-func (c *Core) push(p prepared) {
+func (ps *proposals) push(p prepared) {
 	if p.data != nil {
-		c.entriesPrepared++
+		ps.entriesPrepared++
 	}
-	c.prepared.push(p)
+	ps.prepared.push(p)
 }
 
 // noBytes is the data of an empty entry. Nil data means that there is no entry.
 var noBytes = []byte{}
-
-func (c *Core) answer(p *Propose, result any, err error) {
-	c.tell(p.ReplyTo, Proposed{Token: p.Token, Result: result, Err: err})
-}
 
 // submit gives the prepared proposals to raft as one message and registers their waiters.
 //
@@ -145,15 +170,15 @@ func (c *Core) answer(p *Propose, result any, err error) {
 // tail. The price is that raft counts them as empty for its limits on uncommitted data and on the size of a
 // message to a peer; maxPendingBytes and maxStepBytes replace these.
 func (c *Core) submit() {
-	if c.prepared.len() == 0 {
+	if c.proposals.prepared.len() == 0 {
 		return
 	}
-	n := c.entriesPrepared
-	if n > 0 {
-		c.stepProposal(n)
+	if c.proposals.entriesPrepared > 0 {
+		c.handleReady(c.proposals.stepProposal())
+		c.proposals.sums = emptied(c.proposals.sums)
+		c.retention.local = max(c.retention.local, c.log.last)
 	}
-	c.registerWaiters(c.last - uint64(n))
-	c.preparedBytes, c.entriesPrepared = 0, 0
+	c.proposals.registerWaiters()
 	c.drainReady() // what this brought up may end the leadership, which the next Prepare must know
 }
 
@@ -163,67 +188,66 @@ var (
 	typePropose = raftpb.MsgProp.Enum()
 )
 
-// stepProposal appends n entries to raft's log and fills in their data. Their known checksums bypass raft,
-// which has no field for them.
-func (c *Core) stepProposal(n int) {
-	m := &raftpb.Message{Type: typePropose, From: &c.replica, Entries: noData[:min(n, maxBatch)]}
+// stepProposal appends the prepared entries to raft's log, and returns the Ready with their data filled
+// in. Their known checksums bypass raft, which has no field for them.
+func (ps *proposals) stepProposal() raft.Ready {
+	n := ps.entriesPrepared
+	m := &raftpb.Message{Type: typePropose, From: &ps.raft.replica, Entries: noData[:min(n, maxBatch)]}
 	if n > maxBatch {
 		m.Entries = slices.Repeat(noData[:1], n)
 	}
-	if err := c.node.Step(m); err != nil {
-		panic(fmt.Sprintf("BUG: got %v, want raft to take %d proposals at term %d", err, n, c.term))
+	if err := ps.raft.Step(m); err != nil {
+		panic(fmt.Sprintf("BUG: got %v, want raft to take %d proposals at term %d", err, n, ps.raft.term))
 	}
-	c.dirty = true
-	rd := c.node.Ready()
+	ps.raft.dirty = true
+	rd := ps.raft.Ready()
 	if len(rd.Entries) < n {
 		panic(fmt.Sprintf("BUG: got %d entries to append, want the %d proposed", len(rd.Entries), n))
 	}
 	fresh := rd.Entries[len(rd.Entries)-n:]
-	for i := range c.prepared.len() {
-		p := c.prepared.at(i)
+	for i := range ps.prepared.len() {
+		p := ps.prepared.at(i)
 		if p.data == nil {
 			continue
 		}
 		e := fresh[0]
 		fresh = fresh[1:]
-		if len(e.GetData()) != 0 || e.GetTerm() != c.term || e.GetType() != raftpb.EntryNormal {
+		if len(e.GetData()) != 0 || e.GetTerm() != ps.raft.term || e.GetType() != raftpb.EntryNormal {
 			panic(fmt.Sprintf("BUG: got entry %d of term %d, want an empty one of term %d",
-				e.GetIndex(), e.GetTerm(), c.term))
+				e.GetIndex(), e.GetTerm(), ps.raft.term))
 		}
 		e.Data = p.data
-		c.sums = append(c.sums, p.sum)
+		ps.sums = append(ps.sums, p.sum)
 	}
-	c.handleReady(rd)
-	c.sums = emptied(c.sums)
-	c.ages.local = max(c.ages.local, c.last)
+	return rd
 }
 
-// registerWaiters gives the waiters of prepared their indexes. before is the index of the last entry in
-// the log before the first of them.
-func (c *Core) registerWaiters(before uint64) {
-	index := before
-	for c.prepared.len() > 0 {
-		p := c.prepared.pop()
+// registerWaiters gives the waiters of prepared their indexes, once their entries are in the log.
+func (ps *proposals) registerWaiters() {
+	index := ps.log.last - uint64(ps.entriesPrepared)
+	ps.preparedBytes, ps.entriesPrepared = 0, 0
+	for ps.prepared.len() > 0 {
+		p := ps.prepared.pop()
 		if p.data != nil {
 			index++
 		}
 		w := p.waiter
 		w.Index = index
 		switch {
-		case index > c.handed:
-			c.waiters.push(w)
-		case index > c.applied: // the applier has the entry; it takes the waiter next
-			c.effects().Applies = append(c.effects().Applies, applier.Apply{Waiters: []applier.Waiter{w}})
+		case index > ps.log.handed:
+			ps.waiters.push(w)
+		case index > ps.log.applied: // the applier has the entry; it takes the waiter next
+			ps.out.effects().Applies = append(ps.out.effects().Applies, applier.Apply{Waiters: []applier.Waiter{w}})
 		default:
-			c.tell(w.ReplyTo, Proposed{Token: w.Token, Result: w.Answer, Err: w.Err})
+			ps.out.tell(w, w.Answer, w.Err)
 		}
 	}
 }
 
 // takeWaiters removes and returns the waiters up to an index.
-func (c *Core) takeWaiters(index uint64) []applier.Waiter {
+func (ps *proposals) takeWaiters(index uint64) []applier.Waiter {
 	n := 0
-	for n < c.waiters.len() && c.waiters.at(n).Index <= index {
+	for n < ps.waiters.len() && ps.waiters.at(n).Index <= index {
 		n++
 	}
 	if n == 0 {
@@ -231,16 +255,15 @@ func (c *Core) takeWaiters(index uint64) []applier.Waiter {
 	}
 	taken := make([]applier.Waiter, n)
 	for i := range taken {
-		taken[i] = c.waiters.pop()
+		taken[i] = ps.waiters.pop()
 	}
 	return taken
 }
 
 // loseWaiters answers the waiters of entries that were not passed on to the applier.
-func (c *Core) loseWaiters(err error) {
-	for c.waiters.len() > 0 {
-		w := c.waiters.pop()
-		c.tell(w.ReplyTo, Proposed{Token: w.Token, Err: err})
+func (ps *proposals) loseWaiters(err error) {
+	for ps.waiters.len() > 0 {
+		ps.out.tell(ps.waiters.pop(), nil, err)
 	}
 }
 
@@ -249,38 +272,30 @@ func (c *Core) loseWaiters(err error) {
 // were not prepared, and ErrLostLeadership for proposals that may be in the log. The core must not be used
 // afterwards. Waiters that were passed on belong to the applier.
 func (c *Core) Abandon(err error) ([]Answer, []TransferAnswer) {
-	unknown := fmt.Errorf("%w: %w", ErrLostLeadership, err)
-	for i := range c.offered {
-		c.answer(&c.offered[i], nil, err)
-	}
-	for i := range c.transfer.waiting {
-		c.answer(&c.transfer.waiting[i], nil, err)
-	}
-	for c.blocked.len() > 0 {
-		c.answer(&c.blocked.first().Propose, nil, err)
-		c.blocked.pop()
-	}
-	for c.prepared.len() > 0 {
-		w := c.prepared.pop().waiter
-		c.tell(w.ReplyTo, Proposed{Token: w.Token, Err: unknown})
-	}
-	out := c.effects()
-	if undone := c.given; undone != nil {
-		out.Applies = append(out.Applies, undone.Applies...)
-		out.Answers = append(out.Answers, undone.Answers...)
-		out.Transferred = append(out.Transferred, undone.Transferred...)
-	}
-	for _, apply := range out.Applies {
-		for _, w := range apply.Waiters {
-			c.tell(w.ReplyTo, Proposed{Token: w.Token, Err: unknown})
-		}
-	}
-	for _, w := range c.minISRWaiters {
-		c.tell(w.waiter.ReplyTo, Proposed{Token: w.waiter.Token, Err: unknown})
-	}
-	c.loseWaiters(unknown)
-	c.endTransfer(err)
-	c.tail.Release() // the budget is for running cores
-	c.offered, c.transfer.waiting, c.minISRWaiters, c.out, c.given = nil, nil, nil, nil, nil
+	c.proposals.abandon(c.transfer.waiting, err)
+	c.transfer.end(err)
+	c.log.tail.Release() // the budget is for running cores
+	out := c.out.effects()
+	c.transfer.waiting, c.out = nil, outbox{}
 	return out.Answers, out.Transferred
+}
+
+// abandon answers all requests that have not reached the applier, and those that wait for a transfer.
+func (ps *proposals) abandon(waiting []Propose, err error) {
+	for _, p := range slices.Concat(ps.offered, waiting) {
+		ps.out.refuse(&p, err)
+	}
+	for ps.blocked.len() > 0 {
+		ps.out.refuse(new(ps.blocked.pop().Propose), err)
+	}
+	unknown := fmt.Errorf("%w: %w", ErrLostLeadership, err)
+	for ps.prepared.len() > 0 {
+		ps.out.tell(ps.prepared.pop().waiter, nil, unknown)
+	}
+	ps.out.abandon(unknown)
+	for _, w := range ps.minISRWaiters {
+		ps.out.tell(w.waiter, nil, unknown)
+	}
+	ps.loseWaiters(unknown)
+	ps.offered, ps.minISRWaiters = nil, nil
 }

@@ -32,7 +32,7 @@ func newSingle(t testing.TB, p applier.Preparer) *single {
 	s := &single{Core: core}
 	s.run()
 	s.storage(p)
-	if s.preparer == nil {
+	if s.proposals.preparer == nil {
 		t.Fatal("not ready")
 	}
 	return s
@@ -90,7 +90,7 @@ func TestDataIsNeverCopied(t *testing.T) {
 	}
 	s.Appended(s.appends[0].Token)
 	s.run()
-	same("the tail", s.tail.All()[0].GetData())
+	same("the tail", s.log.tail.All()[0].GetData())
 	same("the machine", s.applies[0].Entries[0].Data)
 }
 
@@ -143,13 +143,13 @@ func TestTooMuchUncommittedWaitsBeforePrepare(t *testing.T) {
 		s.Propose([]Propose{{Request: chunk, Token: uint64(i)}})
 		s.run()
 	}
-	if v.calls != 4 || len(s.answers) != 0 || s.blocked.len() != 6 || s.quiescent() {
+	if v.calls != 4 || len(s.answers) != 0 || s.proposals.blocked.len() != 6 || s.quiescent() {
 		t.Fatalf("got %d prepared, answers %+v, %d waiting, want 4, none and 6, and time to pass", v.calls, s.answers,
-			s.blocked.len())
+			s.proposals.blocked.len())
 	}
 	s.storage(nil)
-	if v.calls != 10 || len(s.answers) != 0 || s.blocked.len() != 0 || s.pending.bytes != 0 || !s.quiescent() {
-		t.Fatalf("got %d prepared, answers %+v, pending %+v, want all 10 applied", v.calls, s.answers, s.pending)
+	if v.calls != 10 || len(s.answers) != 0 || s.proposals.blocked.len() != 0 || s.proposals.pending.bytes != 0 || !s.quiescent() {
+		t.Fatalf("got %d prepared, answers %+v, pending %+v, want all 10 applied", v.calls, s.answers, s.proposals.pending)
 	}
 }
 
@@ -188,9 +188,9 @@ func TestTooManyUncommittedWait(t *testing.T) {
 	}
 	s.Propose(batch)
 	s.run()
-	if v.calls != maxPending || len(s.answers) != 3 || s.waiters.len() != maxPending || s.blocked.len() != maxPending {
-		t.Fatalf("got %d prepared, %d answers, %d waiters, %d waiting", v.calls, len(s.answers), s.waiters.len(),
-			s.blocked.len())
+	if v.calls != maxPending || len(s.answers) != 3 || s.proposals.waiters.len() != maxPending || s.proposals.blocked.len() != maxPending {
+		t.Fatalf("got %d prepared, %d answers, %d waiters, %d waiting", v.calls, len(s.answers), s.proposals.waiters.len(),
+			s.proposals.blocked.len())
 	}
 }
 
@@ -220,13 +220,13 @@ func TestIdleCoreKeepsLittle(t *testing.T) {
 	s.Propose(batch)
 	s.run()
 	s.storage(nil)
-	kept := cap(s.tail.All()) + cap(s.waiters.items) + cap(s.prepared.items) + cap(s.Core.appends.items) +
-		cap(s.Core.applies.items) + cap(s.sums)
-	if s.out != nil || s.given != nil {
+	kept := cap(s.log.tail.All()) + cap(s.proposals.waiters.items) + cap(s.proposals.prepared.items) + cap(s.Core.log.appends.items) +
+		cap(s.Core.log.applies.items) + cap(s.proposals.sums)
+	if s.out != (outbox{}) {
 		t.Error("an idle core keeps the effects it was lent")
 	}
-	if kept > 8*smallQueue || s.tail.Bytes() != 0 {
-		t.Fatalf("got room for %d items and %d bytes in the tail, want next to nothing", kept, s.tail.Bytes())
+	if kept > 8*smallQueue || s.log.tail.Bytes() != 0 {
+		t.Fatalf("got room for %d items and %d bytes in the tail, want next to nothing", kept, s.log.tail.Bytes())
 	}
 }
 

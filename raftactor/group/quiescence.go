@@ -9,7 +9,20 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// This file decides when a group gets ticks. The package comment has the rules.
+// quiescence decides when a replica gets ticks. The package comment has the rules.
+//
+// Invariant: a replica that expects something of a peer is awake, or has a wait that will become overdue.
+type quiescence struct {
+	raft    *raftNode
+	log     *replicaLog
+	members *members
+	out     *outbox
+
+	wait      wait
+	awake     bool
+	idleTicks int // ticks since the last call of wake
+	silence   int // ticks since a witness has heard from its leader
+}
 
 // wait is what a replica expects of its peers. A leader expects that its log up to index is committed and on
 // all reachable followers. When that has happened, it waits for the entries that it has appended meanwhile,
@@ -33,13 +46,13 @@ func (c *Core) Advance(now uint64) {
 		return
 	}
 	c.now, c.commitNotifier.turns = now, 0
-	if !c.leading {
+	if !c.raft.leading {
 		return
 	}
-	c.maybeAge()
-	if c.witnesses != nil {
+	c.retention.maybeAge(c.now)
+	if c.witnesses.active {
 		c.witnesses.due = true
-		c.updateISR() // No event announces that a follower's node is shutting down.
+		c.isr.update(c.now) // No event announces that a follower's node is shutting down.
 	}
 }
 
@@ -47,52 +60,62 @@ func (c *Core) Advance(now uint64) {
 // the turn has to call Tick.
 func (c *Core) Due() uint64 {
 	switch {
-	case c.awake:
+	case c.quiescence.awake:
 		return c.now + 1
-	case c.wait.pending:
-		return c.wait.since + c.patience()
+	case c.quiescence.wait.pending:
+		return c.quiescence.wait.since + c.quiescence.patience()
 	case c.hasIdleWork():
-		return c.activeAt + idleWorkTicks
+		return c.retention.activeAt + idleWorkTicks
 	}
 	return 0
 }
 
 // Awake reports whether the core needs every tick.
-func (c *Core) Awake() bool { return c.awake }
+func (c *Core) Awake() bool { return c.quiescence.awake }
 
 // checkTime runs at the end of a turn. It does what is due, and works out whether the core needs ticks.
 func (c *Core) checkTime() {
-	if c.leading {
-		c.updateLeaderWait()
-	} else if pending := c.leader != raft.None && c.hard.Commit < c.last; pending != c.wait.pending {
-		c.wait = wait{pending: pending, since: c.now}
-	}
-	if w := &c.wait; w.pending && !w.overdue && c.now >= w.since+c.patience() {
+	if c.quiescence.updateWait(c.now, c.witnesses.lastSent()) {
 		c.becomeOverdue()
 	}
-	if c.now >= c.activeAt+idleWorkTicks && c.hasIdleWork() {
-		c.doIdleWork()
+	if c.now >= c.retention.activeAt+idleWorkTicks && c.hasIdleWork() {
+		if c.retention.ageAll(c.now) {
+			c.commitNotifier.tellAll()
+		}
+		c.witnesses.due = true
+		c.witnesses.flush()
 	}
-	c.awake = !c.quiescent()
+	c.quiescence.awake = !c.quiescent()
+}
+
+// updateWait begins and ends waits, and reports whether one has become overdue. witnessSent is the last entry
+// that witnesses are expected to have.
+func (q *quiescence) updateWait(now, witnessSent uint64) (becomesOverdue bool) {
+	if q.raft.leading {
+		q.updateLeaderWait(now, witnessSent)
+	} else if pending := q.raft.hasLeader() && q.log.hard.Commit < q.log.last; pending != q.wait.pending {
+		q.wait = wait{pending: pending, since: now}
+	}
+	return q.wait.pending && !q.wait.overdue && now >= q.wait.since+q.patience()
 }
 
 // patience returns after how many ticks a wait is overdue.
-func (c *Core) patience() uint64 {
-	if c.leading {
+func (q *quiescence) patience() uint64 {
+	if q.raft.leading {
 		return leaderWaitTicks
 	}
 	return followerWaitTicks
 }
 
 // updateLeaderWait ends a wait that is fulfilled, and begins the next one.
-func (c *Core) updateLeaderWait() {
-	if c.members.alone() {
-		c.wait = wait{}
+func (q *quiescence) updateLeaderWait(now, witnessSent uint64) {
+	if q.members.alone() {
+		q.wait = wait{}
 		return
 	}
-	reached, witnessReached, probing := c.hard.Commit, uint64(math.MaxUint64), false
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		if id == c.replica || pr.Match >= c.last || !c.reachable(id) {
+	reached, witnessReached, probing := q.log.hard.Commit, uint64(math.MaxUint64), false
+	q.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		if id == q.raft.replica || pr.Match >= q.log.last || !q.members.reachable(id) {
 			return
 		}
 		probing = probing || pr.State != tracker.StateReplicate
@@ -102,115 +125,97 @@ func (c *Core) updateLeaderWait() {
 			reached = min(reached, pr.Match)
 		}
 	})
-	if w := &c.wait; !w.pending || reached >= w.index && witnessReached >= w.witnessIndex {
-		sent := c.last
-		if c.hasWitnessBacklog() {
-			sent = c.witnesses.sentIndex
-		}
-		pending := reached < c.last || witnessReached < sent
-		*w = wait{pending: pending, since: c.now, index: c.last, witnessIndex: sent}
+	if w := &q.wait; !w.pending || reached >= w.index && witnessReached >= w.witnessIndex {
+		pending := reached < q.log.last || witnessReached < witnessSent
+		*w = wait{pending: pending, since: now, index: q.log.last, witnessIndex: witnessSent}
 	}
-	c.wait.probing = probing
+	q.wait.probing = probing
 }
 
 // heardLeader ends the wait of a follower. The next one begins if entries are still uncommitted.
-func (c *Core) heardLeader() {
-	c.silence = 0
-	if !c.leading {
-		c.wait = wait{}
+func (q *quiescence) heardLeader() {
+	q.silence = 0
+	if !q.raft.leading {
+		q.wait = wait{}
 	}
 }
 
 // becomeOverdue gives raft the ticks that it has missed during the wait, so that CheckQuorum and the election
 // timeout come no later than in a group that always gets ticks.
 func (c *Core) becomeOverdue() {
-	w := &c.wait
-	missed := max(0, int(c.patience())-w.ticks)
+	w := &c.quiescence.wait
+	missed := max(0, int(c.quiescence.patience())-w.ticks)
 	w.overdue, w.ticks = true, w.ticks+missed
-	if c.leading {
-		c.isr.catchUp(c.hard.Commit, c.now)
+	if c.raft.leading {
+		c.isr.catchUp(c.now)
 	} else {
-		c.askLeader()
+		c.quiescence.askLeader()
 	}
-	if !c.awake {
-		c.sampleDataFollowers()
+	if !c.quiescence.awake {
+		c.witnesses.sampleDataFollowers()
 	}
-	if c.neverLeads() {
-		c.silence = min(c.silence+missed, electionTicks-1)
+	if c.raft.neverLeads() {
+		c.quiescence.silence = min(c.quiescence.silence+missed, electionTicks-1)
 		return
 	}
 	for range missed {
-		c.node.Tick()
+		c.raft.Tick()
 	}
-	c.dirty = true
+	c.raft.dirty = true
 	c.drainReady()
-	c.dropRepeatedHeartbeats()
+	c.out.dropRepeatedHeartbeats()
 }
 
-// dropRepeatedHeartbeats leaves one heartbeat for each follower in the effects.
-func (c *Core) dropRepeatedHeartbeats() {
-	if c.out == nil {
-		return
-	}
-	var served []uint64
-	c.out.Send = slices.DeleteFunc(c.out.Send, func(m *raftpb.Message) bool {
-		if m.GetType() != raftpb.MsgHeartbeat {
-			return false
-		}
-		repeated := slices.Contains(served, m.GetTo())
-		served = append(served, m.GetTo())
-		return repeated
-	})
-}
-
-// tickWait counts a tick. An overdue follower asks its leader again now and then, since a learner has no
+// tick counts a tick. An overdue follower asks its leader again now and then, since a learner has no
 // election timeout.
-func (c *Core) tickWait() {
-	w := &c.wait
-	if w.ticks++; w.overdue && !c.leading && w.ticks%followerWaitTicks == 0 {
-		c.askLeader()
+func (q *quiescence) tick() {
+	q.idleTicks++
+	w := &q.wait
+	if w.ticks++; w.overdue && !q.raft.leading && w.ticks%followerWaitTicks == 0 {
+		q.askLeader()
 	}
 }
 
-// askLeader wakes the leader, whose last Commit may have been lost.
-func (c *Core) askLeader() {
-	if c.leader != raft.None && c.reachable(c.leader) {
-		c.wakeLeader(c.leader)
+// askLeader wakes the leader, if one is reachable. Its last Commit may have been lost, for instance.
+func (q *quiescence) askLeader() {
+	if q.raft.hasLeader() && q.members.reachable(q.raft.leader) {
+		q.wakeLeader(q.raft.leader)
 	}
+}
+
+// wakeLeader wakes a replica that may be the leader, by repeating an old acknowledgement. If that carries a
+// newer term, the leader steps down. A follower stays quiescent, because it would otherwise time out on its
+// quiescent leader.
+func (q *quiescence) wakeLeader(replica uint64) {
+	q.out.send(&raftpb.Message{
+		Type: raftpb.MsgAppResp.Enum(), From: new(q.raft.replica), To: &replica,
+		Term: new(q.raft.BasicStatus().GetTerm()), Index: new(min(q.log.applied, q.log.tail.Last())),
+		Vote: new(uint64(flagTakesCommits | flagWakesLeader)),
+	})
 }
 
 // hasIdleWork reports whether work is left that the next turn would do if the group stayed busy.
 func (c *Core) hasIdleWork() bool {
 	if c.members.alone() {
-		return c.applies.len() > 0 && c.applies.last().isSilent
+		return c.log.applies.len() > 0 && c.log.applies.last().isSilent
 	}
-	return c.leading && (c.ages.old < c.handed || c.ages.excess || c.hasWitnessBacklog())
-}
-
-// doIdleWork lets all applied entries become old, and sends witnesses theirs.
-func (c *Core) doIdleWork() {
-	c.activeAt = c.now
-	c.ageAll()
-	if c.witnesses != nil {
-		c.witnesses.due = true
-		c.flushWitnesses()
-	}
+	return c.raft.leading && (c.retention.old < c.log.handed || c.retention.excess || c.witnesses.hasBacklog())
 }
 
 // wake gives the core ticks until quiesceTicks have passed without another call.
-func (c *Core) wake() { c.idleTicks = 0 }
+func (q *quiescence) wake() { q.idleTicks = 0 }
 
 // wakes reports whether m shows anything but healthy replication. Heartbeats and their responses do not, or
 // they would keep each other going. A replica that does not lead stays quiescent on an acknowledgement; see
 // wakeLeader.
-func (c *Core) wakes(m *raftpb.Message) bool {
+func (q *quiescence) wakes(m *raftpb.Message, abstains bool) bool {
 	switch m.GetType() {
 	case raftpb.MsgHeartbeat, raftpb.MsgHeartbeatResp:
 		return false
 	case raftpb.MsgApp:
-		return c.abstention != nil
+		return abstains
 	case raftpb.MsgAppResp:
-		return c.leading && !isPlainAcknowledgement(m)
+		return q.raft.leading && !isPlainAcknowledgement(m)
 	}
 	return true
 }
@@ -225,22 +230,24 @@ func (c *Core) wakes(m *raftpb.Message) bool {
 // A leader stays awake until a membership change is done, unless the change waits for an unreachable replica.
 func (c *Core) quiescent() bool {
 	switch {
-	case c.blocked.len() > 0, c.abstention != nil && c.leader == raft.None: // It has to notice that it stalls.
+	case c.proposals.blocked.len() > 0,
+		c.abstention.active && !c.raft.hasLeader(): // It has to notice that it stalls.
 		return false
-	case c.leader != raft.None && c.members.votes(c.replica) &&
-		(!c.members.votes(c.leader) || c.unreachable(c.leader)):
+	case c.raft.hasLeader() && c.members.votes(c.replica) &&
+		(!c.members.votes(c.raft.leader) || c.members.unreachable(c.raft.leader)):
 		return false
 	case c.members.alone():
-		return !c.leading || !c.wants() // Otherwise members are about to be added.
-	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quiesceTicks, c.wait.overdue:
+		return !c.raft.leading || !c.reconfiguration.wants() // Otherwise members are about to be added.
+	case !c.raft.hasLeader() && !c.raft.isWitness(),
+		c.quiescence.idleTicks < quiesceTicks, c.quiescence.wait.overdue:
 		return false
-	case !c.leading:
-		return !c.snapshotTransfer.running && (c.election.transfer == nil || c.neverLeads())
-	case c.wait.probing, c.awaitsResponse(), c.healthierReplica() != 0:
+	case !c.raft.leading:
+		return !c.snapshotTransfer.running && (c.election.transfer == nil || c.raft.neverLeads())
+	case c.quiescence.wait.probing, c.isr.awaitsResponse(), c.transfer.healthierReplica() != 0:
 		return false
-	case c.wants() && !slices.ContainsFunc(c.want.Voters, c.unreachable):
+	case c.reconfiguration.wants() && !slices.ContainsFunc(c.members.want.Voters, c.members.unreachable):
 		// A learner that is back may have missed the heartbeat, and would never wake the leader.
 		return false
 	}
-	return !c.transferring() && !c.election.shuttingDown && !c.members.joint() && c.members.quorum(c.reachable)
+	return !c.transfer.running() && !c.election.shuttingDown && !c.members.joint() && c.members.reachesQuorum()
 }

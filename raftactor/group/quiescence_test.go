@@ -12,7 +12,7 @@ func quiescentThree(t *testing.T) *cluster { return quiescentGroup(t, 1, 2, 3) }
 func quiescentGroup(t *testing.T, voters ...uint64) *cluster {
 	c := newClusterOf(t, 1, voters, voters)
 	c.chaos = false
-	c.replica(1).core.Campaign()
+	c.replica(1).core.raft.campaign()
 	c.replica(1).run()
 	c.heal()
 	c.write(1, 10)
@@ -52,7 +52,7 @@ func (c *cluster) sent(kind raftpb.MessageType) int { return c.counts[kind.Strin
 func (c *cluster) wantAllApplied() {
 	c.t.Helper()
 	for _, r := range c.replicas {
-		if r.core.applied != c.replica(1).core.last {
+		if r.core.log.applied != c.replica(1).core.log.last {
 			c.t.Fatalf("replica %d has not applied everything:\n%s", r.id, c.describe())
 		}
 	}
@@ -72,14 +72,14 @@ func TestBusyGroupGetsNoTicks(t *testing.T) {
 			c.elapse(1)
 		}
 		for _, r := range replicas {
-			if r.ticks > 0 || c.sent(raftpb.MsgHeartbeat) > 0 || r.core.ages.old+2*ageTicks+2 < r.core.last {
+			if r.ticks > 0 || c.sent(raftpb.MsgHeartbeat) > 0 || r.core.retention.old+2*ageTicks+2 < r.core.log.last {
 				t.Errorf("%s: replica %d got %d ticks, and its entries are old up to %d of %d; messages: %v",
-					name, r.id, r.ticks, r.core.ages.old, r.core.last, c.counts)
+					name, r.id, r.ticks, r.core.retention.old, r.core.log.last, c.counts)
 			}
 		}
 		c.rest()
 		for _, r := range replicas {
-			if r.core.Due() != 0 || r.core.applied != c.replica(1).core.last {
+			if r.core.Due() != 0 || r.core.log.applied != c.replica(1).core.log.last {
 				t.Errorf("%s: replica %d is not done, and has the timer %d:\n%s", name, r.id, r.core.Due(), c.describe())
 			}
 		}
@@ -93,7 +93,7 @@ func TestAppendThatIsLostSilentlyIsRepeated(t *testing.T) {
 		c.write(1, 10)
 		c.deaf = 0
 		c.within(1, leaderWaitTicks+1, "the follower has the entry", func() bool {
-			return c.replica(third).core.applied == c.replica(1).core.last
+			return c.replica(third).core.log.applied == c.replica(1).core.log.last
 		})
 		c.rest()
 	}
@@ -114,11 +114,11 @@ func TestCommitThatIsLostIsAskedFor(t *testing.T) {
 	c.deaf = 3
 	c.flow()
 	c.deaf = 0
-	term := leader.core.term
+	term := leader.core.raft.term
 	c.within(followerWaitTicks, electionTicks-1, "the follower has applied the entry", func() bool {
-		return c.replica(3).core.applied == leader.core.last
+		return c.replica(3).core.log.applied == leader.core.log.last
 	})
-	if c.rest(); leader.core.term != term || c.sent(raftpb.MsgPreVote) > 0 {
+	if c.rest(); leader.core.raft.term != term || c.sent(raftpb.MsgPreVote) > 0 {
 		t.Errorf("got an election: %v", c.counts)
 	}
 }
@@ -142,10 +142,10 @@ func TestSilentFollowerLeavesTheISRWithinTwoSeconds(t *testing.T) {
 			leader := c.replica(1).core
 			c.deaf = 2
 			c.write(1, 10)
-			written := leader.last
+			written := leader.log.last
 			c.within(isrSampleTicks, 2*isrSampleTicks, "the entry is committed without the follower", func() bool {
 				traffic()
-				return !leader.isr.has(2) && leader.applied >= written
+				return !leader.isr.has(2) && leader.log.applied >= written
 			})
 			c.deaf = 0
 			c.within(0, heartbeatTicks, "the follower is back", func() bool { return leader.isr.has(2) })
@@ -161,8 +161,8 @@ func TestLateAcknowledgementDoesNotRestartTheLagCheck(t *testing.T) {
 		c.write(2, 10)
 		c.elapse(late)
 		leader.step(&raftpb.Message{
-			Type: raftpb.MsgAppResp.Enum(), From: new(uint64(2)), To: new(uint64(1)), Term: new(leader.core.term),
-			Index: new(leader.core.last - 1), Vote: takesCommits,
+			Type: raftpb.MsgAppResp.Enum(), From: new(uint64(2)), To: new(uint64(1)), Term: new(leader.core.raft.term),
+			Index: new(leader.core.log.last - 1), Vote: takesCommits,
 		})
 		leader.run()
 		c.within(max(0, isrSampleTicks-late), 2*isrSampleTicks-late, "the follower has left the ISR", func() bool {
@@ -178,7 +178,7 @@ func TestLeaderThatHearsNobodyIsReplacedWithinTwoSeconds(t *testing.T) {
 		c.write(1, 10)
 		c.within(electionTicks, 2*electionTicks, "the leader steps down", func() bool {
 			traffic()
-			return !leader.leading
+			return !leader.raft.leading
 		})
 	})
 }
@@ -187,7 +187,7 @@ func TestFollowersWithUncommittedEntriesGiveUpOnAHungLeader(t *testing.T) {
 	c := quiescentThree(t)
 	c.deaf = 1
 	c.write(1, 10)
-	for ticks := 1; c.replica(2).core.leader == 1 && c.replica(3).core.leader == 1; ticks++ {
+	for ticks := 1; c.replica(2).core.raft.leader == 1 && c.replica(3).core.raft.leader == 1; ticks++ {
 		if ticks > 2*electionTicks {
 			t.Fatalf("both still follow:\n%s", c.describe())
 		}
@@ -202,15 +202,15 @@ func TestAnIdleGroupOfOneTrimsItsSilentApply(t *testing.T) {
 	c.rest()
 	leader := c.replica(1)
 	leader.silent = true
-	if c.write(1, 10); leader.core.applied == leader.core.last || leader.core.Due() == 0 || len(c.open) > 0 {
+	if c.write(1, 10); leader.core.log.applied == leader.core.log.last || leader.core.Due() == 0 || len(c.open) > 0 {
 		t.Fatalf("want an answer, and a timer in place of the confirmation:\n%s", c.describe())
 	}
 	c.elapse(idleWorkTicks)
-	if leader.core.tail.Bytes() != 0 || leader.core.pending != (load{}) || leader.core.Due() != 0 {
+	if leader.core.log.tail.Bytes() != 0 || leader.core.proposals.pending != (load{}) || leader.core.Due() != 0 {
 		t.Errorf("the idle leader is not done:\n%s", c.describe())
 	}
-	leader.core.pinsMuch = true
-	if c.write(1, 10); leader.core.tail.Bytes() != 0 || leader.core.pinsMuch {
+	leader.core.proposals.pinsMuch = true
+	if c.write(1, 10); leader.core.log.tail.Bytes() != 0 || leader.core.proposals.pinsMuch {
 		t.Errorf("a part of a large request is kept:\n%s", c.describe())
 	}
 }
@@ -221,7 +221,7 @@ func TestOnlyOneSmallApplyIsSilent(t *testing.T) {
 	leader.silent, c.deaf = true, 3 // A second acknowledgement would give the leader another turn.
 	for _, test := range []struct{ size, unknown int }{{10, 1}, {maxSilentBytes, 0}, {10, 1}} {
 		c.write(1, test.size)
-		if got := int(leader.core.last - leader.core.applied); got != test.unknown || len(c.open) > 0 {
+		if got := int(leader.core.log.last - leader.core.log.applied); got != test.unknown || len(c.open) > 0 {
 			t.Errorf("%d bytes: got %d entries not known to be applied, want %d; unanswered: %v",
 				test.size, got, test.unknown, c.open)
 		}
@@ -232,7 +232,7 @@ func TestOnlyOneSmallApplyIsSilent(t *testing.T) {
 	c.deaf = 0
 	c.elapse(leaderWaitTicks)
 	c.rest()
-	if leader.core.ages.old != leader.core.last || leader.core.pending != (load{}) || leader.core.Due() != 0 {
+	if leader.core.retention.old != leader.core.log.last || leader.core.proposals.pending != (load{}) || leader.core.Due() != 0 {
 		t.Errorf("the idle leader is not done:\n%s", c.describe())
 	}
 }

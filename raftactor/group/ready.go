@@ -6,26 +6,26 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Effects lets raft finish the work of all calls since the last Effects, and returns what is to be done, or
 // nil if there is nothing. The result is valid until Done; its parts may be passed on. Calls of the core in
 // between are for the next Effects, so the caller repeats this until there are none.
 func (c *Core) Effects() *Effects {
-	if c.given != nil {
+	if c.out.given != nil {
 		panic("BUG: got a call for effects, want those given out to be done before")
 	}
 	c.finishTurn()
-	if c.out == nil {
-		if c.checkTime(); c.out != nil {
+	if c.out.next == nil {
+		if c.checkTime(); c.out.next != nil {
 			c.finishTurn()
 		}
 	}
-	c.given, c.out = c.out, nil
-	return c.given
+	c.out.given, c.out.next = c.out.next, nil
+	return c.out.given
 }
 
 // finishTurn does the work that is the same after any call.
@@ -33,33 +33,35 @@ func (c *Core) finishTurn() {
 	c.drainReady()
 	c.followCommit()
 	c.admit()
-	c.releaseWaiting()
+	if !c.holdsProposals() {
+		if waiting := c.transfer.release(); waiting != nil {
+			c.Propose(waiting)
+		}
+	}
 	c.maybeCampaign()
 	c.announce()
-	c.announceMembers()
-	c.announceCaughtUp()
-	c.answerMinISRWaiters()
-	c.flushCommits()
-	c.flushWitnesses()
-	c.showFloor()
+	c.proposals.answerMinISRWaiters(&c.isr)
+	c.commitNotifier.flush(c.raft.leading && !c.holdsProposals())
+	c.witnesses.flush()
+	c.abstention.showFloor()
 }
 
 // Done says that the effects have been carried out, and takes them back.
 func (c *Core) Done() {
-	c.given.reset()
-	effectsPool.Put(c.given)
-	c.given = nil
+	c.out.given.reset()
+	effectsPool.Put(c.out.given)
+	c.out.given = nil
 }
 
 // drainReady processes raft's Ready until there is none. Afterwards leader, term and leading are up to date.
 func (c *Core) drainReady() {
-	if !c.dirty {
+	if !c.raft.dirty {
 		return
 	}
-	for c.node.HasReady() {
-		c.handleReady(c.node.Ready())
+	for c.raft.HasReady() {
+		c.handleReady(c.raft.Ready())
 	}
-	c.dirty = false
+	c.raft.dirty = false
 }
 
 // handleReady turns one Ready into effects. Entries are handed over before the waiters of a lost leadership
@@ -77,60 +79,76 @@ func (c *Core) handleReady(rd raft.Ready) {
 		}
 	}
 	if lost {
-		c.loseWaiters(ErrLostLeadership)
+		c.proposals.loseWaiters(ErrLostLeadership)
 	}
 }
 
-// storageAppend turns MsgStorageAppend into an update of the wal. If nothing in it must survive, which is
-// so for an advance of the commit index alone (Raft paper, figure 2: commitIndex is volatile), there is no
-// update: the commit index goes along with the next one that is written anyway. Otherwise each commit
-// would cost a second fsync. Recovery finds the commit index again from the checkpoint and the leader.
-//
-// One rule is essential: a commit index becomes durable together with the entries that it came with. A leader
-// proposes a membership change only when the one before is committed, and its message says so. Hence a
-// replica that has the second change in its log knows after any restart that the first applies.
-func (c *Core) storageAppend(m *raftpb.Message) {
-	if m.Term != nil {
-		c.hard = wal.HardState{Term: m.GetTerm(), Vote: m.GetVote(), Commit: m.GetCommit()}
+// noteRole has the parts follow a change of the role, and reports whether a leadership ended. The Preparer
+// ends with it: its proposals may never commit, so its view of the tail is void.
+func (c *Core) noteRole(rd raft.Ready) (lost bool) {
+	led, term := c.raft.leading, c.raft.term
+	if c.raft.noteRole(&rd) {
+		c.quiescence.wake()
+		c.quiescence.wait, c.commitNotifier.takers = wait{}, nil
 	}
-	entries, snapshot := m.GetEntries(), !raft.IsEmptySnap(m.GetSnapshot())
-	if len(entries) == 0 && !snapshot && c.hard.Term == c.written.Term && c.hard.Vote == c.written.Vote {
-		c.afterAppends(m.GetResponses())
+	if led == c.raft.leading && (!led || c.raft.term == term) {
+		return false
+	}
+	c.isr.reset()
+	c.witnesses.reset()
+	if c.raft.leading {
+		// A leader needs no snapshot.
+		out := c.out.effects()
+		out.StopFetch, c.snapshotTransfer.running = out.StopFetch || c.snapshotTransfer.running, false
+		r := &c.reconfiguration
+		r.open, r.proposed, r.sealedBy, r.probe = len(c.members.want.Voters) > 0, 0, 0, 0
+		if planted.StampEarly && c.log.handed > 0 && c.log.handed == c.log.applied {
+			c.proposals.leadSent = c.raft.term
+			early := applier.Apply{Index: c.log.applied, Term: c.log.appliedTerm, Lead: c.raft.term}
+			c.out.effects().Applies = append(c.out.effects().Applies, early)
+		}
+	}
+	if !led {
+		return false
+	}
+	c.proposals.preparer = nil
+	c.proposals.pending = load{}
+	c.transfer.end(nil)
+	return true
+}
+
+// send queues a Raft message for a peer, or keeps it if it is an empty append or an append for a witness.
+func (c *Core) send(m *raftpb.Message) {
+	switch kind := m.GetType(); {
+	case kind == raftpb.MsgHeartbeatResp && len(m.GetContext()) > 0: // to the heartbeat of followCommit
 		return
+	case kind == raftpb.MsgHeartbeatResp && !c.caughtUp.announced && c.caughtUp.term < m.GetTerm():
+		m.Vote = new(uint64(flagAwaitsAppend))
+	case IsWitness(m.GetTo()) && fromLeader(kind) && kind != raftpb.MsgHeartbeat:
+		c.witnesses.send(m)
+		return
+	case kind == raftpb.MsgApp:
+		c.retention.attachAge(m)
+		if c.commitNotifier.keeps(m) {
+			return
+		}
 	}
-	u := wal.Update{Group: c.group}
-	if c.hard != c.written {
-		hard := c.hard
-		u.Hard, c.written = &hard, hard
+	c.out.send(m)
+}
+
+// storageAppend handles MsgStorageAppend. Raft's responses wait until all appends so far are durable.
+func (c *Core) storageAppend(m *raftpb.Message) {
+	u, needed := c.log.update(m, c.proposals.sums)
+	if !needed {
+		c.deliver(c.log.afterAppends(m.GetResponses()))
+		return
 	}
 	var state *Installed
-	if snapshot {
-		state = c.appendInstalled(&u, m.GetSnapshot())
+	if !raft.IsEmptySnap(m.GetSnapshot()) {
+		state = c.snapshotTransfer.appendInstalled(&u, m.GetSnapshot())
 	}
-	if len(entries) > 0 {
-		u.Entries = walEntries(entries, c.sums)
-		last := entries[len(entries)-1]
-		c.last, c.election.lastTerm = last.GetIndex(), last.GetTerm()
-	}
-	if c.election.lastTerm > c.hard.Term {
-		panic(fmt.Sprintf("BUG: got a log that ends at %d of term %d to write at term %d, want no term to come",
-			c.last, c.election.lastTerm, c.hard.Term))
-	}
-	c.storeAbstention(&u)
-	c.sequence++
-	token := token(c.incarnation, c.sequence)
-	c.appends.push(pendingAppend{token, entries, state, m.GetResponses()})
-	c.effects().Appends = append(c.effects().Appends, Append{u, token})
-}
-
-// afterAppends delivers responses that wait for all appends so far.
-func (c *Core) afterAppends(responses []*raftpb.Message) {
-	if c.appends.len() == 0 {
-		c.deliver(responses)
-		return
-	}
-	last := c.appends.last()
-	last.responses = append(last.responses, responses...)
+	c.abstention.store(&u)
+	c.out.effects().Appends = append(c.out.effects().Appends, Append{u, c.log.beginAppend(m, state)})
 }
 
 // deliver passes the responses of storage to their receivers, in order.
@@ -140,50 +158,30 @@ func (c *Core) deliver(responses []*raftpb.Message) {
 			if r.GetType() == raftpb.MsgAppResp {
 				r.Vote = takesCommits
 			}
-			c.attachCommit(r)
-			c.effects().Send = append(c.effects().Send, r)
+			c.log.attachCommit(r)
+			c.out.send(r)
 			continue
 		}
-		if !c.dropsOwnVote(r) {
-			c.stepRaft(r)
+		if !c.abstention.dropsOwnVote(r) {
+			c.raft.step(r)
 		}
 	}
-}
-
-// walEntries converts entries; their data is shared. The sums are those of the last ones; the others have
-// come from the leader, and are summed here.
-func walEntries(entries []*raftpb.Entry, sums []wal.Sum) []wal.Entry {
-	converted := make([]wal.Entry, len(entries))
-	for i, e := range entries {
-		converted[i] = wal.Entry{
-			Term: e.GetTerm(), Index: e.GetIndex(), Type: uint8(e.GetType()), Data: e.GetData(),
-		}
-	}
-	received := len(converted) - len(sums)
-	for i := range converted {
-		if i < received {
-			converted[i].Sum = wal.SumOf(converted[i].Data)
-		} else {
-			converted[i].Sum = sums[i-received]
-		}
-	}
-	return converted
 }
 
 // Appended reports that a WAL append and all earlier ones are durable. Tokens of earlier incarnations are
 // ignored, because their appends were part of the loaded state.
 func (c *Core) Appended(token uint64) {
-	if !ofIncarnation(token, c.incarnation) {
+	if !ofIncarnation(token, c.log.incarnation) {
 		return
 	}
-	if c.appends.len() == 0 || c.appends.first().token != token {
+	if c.log.appends.len() == 0 || c.log.appends.first().token != token {
 		panic(fmt.Errorf("the answer to an append before %d was lost, so it may have failed", token))
 	}
-	f := c.appends.pop()
+	f := c.log.appends.pop()
 	if f.installed != nil {
 		c.installed(f.installed)
 	}
-	c.tail.Append(f.entries)
+	c.log.tail.Append(f.entries)
 	c.deliver(f.responses)
 }
 
@@ -195,7 +193,7 @@ func (c *Core) storageApply(m *raftpb.Message) {
 	last := entries[len(entries)-1]
 	apply := applier.Apply{Index: last.GetIndex(), Term: last.GetTerm()}
 	taken := pendingApply{
-		index: last.GetIndex(), last: last.GetTerm(), term: c.term,
+		index: last.GetIndex(), last: last.GetTerm(), term: c.raft.term,
 		response: m.GetResponses()[0],
 	}
 	apply.Entries = make([]applier.Entry, 0, len(entries))
@@ -206,25 +204,26 @@ func (c *Core) storageApply(m *raftpb.Message) {
 		case e.GetType() != raftpb.EntryNormal:
 			apply.ConfState = c.changeMembers(e)
 		case len(e.GetData()) > 0 && apply.Lead != 0:
-			panic(fmt.Sprintf("BUG: got a proposal at %d, want none before term %d is ready", e.GetIndex(), c.term))
+			panic(fmt.Sprintf("BUG: got a proposal at %d, want none before term %d is ready",
+				e.GetIndex(), c.raft.term))
 		case len(e.GetData()) > 0:
 			one := applier.Entry{Term: e.GetTerm(), Index: e.GetIndex(), Data: e.GetData()}
 			apply.Entries = append(apply.Entries, one)
-			if e.GetTerm() == c.term {
+			if e.GetTerm() == c.raft.term {
 				taken.own.count++
 				taken.own.bytes += int64(len(e.GetData()))
 			}
-		case c.leading && e.GetTerm() == c.term && c.leadSent != c.term:
-			apply.Lead, c.leadSent = c.term, c.term
+		case c.raft.leading && e.GetTerm() == c.raft.term && c.proposals.leadSent != c.raft.term:
+			apply.Lead, c.proposals.leadSent = c.raft.term, c.raft.term
 		}
 	}
-	c.handed = last.GetIndex()
+	c.log.handed = last.GetIndex()
 	apply.Silent = size <= maxSilentBytes && apply.Lead == 0 && apply.ConfState == nil && c.mayApplySilently()
-	taken.isSilent, c.pinsMuch = apply.Silent, c.pinsMuch && c.handed < c.last
-	c.noteActivity()
-	c.applies.push(taken)
-	apply.Waiters = c.takeWaiters(last.GetIndex())
-	c.effects().Applies = append(c.effects().Applies, apply)
+	taken.isSilent, c.proposals.pinsMuch = apply.Silent, c.proposals.pinsMuch && c.log.handed < c.log.last
+	c.retention.noteActivity(c.now)
+	c.log.applies.push(taken)
+	apply.Waiters = c.proposals.takeWaiters(last.GetIndex())
+	c.out.effects().Applies = append(c.out.effects().Applies, apply)
 }
 
 // changeMembers applies a membership change and returns the new one in its durable form.
@@ -233,7 +232,7 @@ func (c *Core) changeMembers(e *raftpb.Entry) []byte {
 	if err != nil {
 		panic(fmt.Sprintf("BUG: got a change of the membership at %d that cannot be read: %v", e.GetIndex(), err))
 	}
-	conf := c.node.ApplyConfChange(change)
+	conf := c.raft.ApplyConfChange(change)
 	c.changedMembers(e.GetIndex(), conf)
 	data, err := marshalConf(conf)
 	if err != nil {
@@ -244,21 +243,21 @@ func (c *Core) changeMembers(e *raftpb.Entry) []byte {
 
 // Applied reports that the state machine has applied the log up to an index.
 func (c *Core) Applied(a applier.Applied) {
-	if a.Incarnation != c.incarnation {
+	if a.Incarnation != c.log.incarnation {
 		return
 	}
-	if a.Index > c.handed {
-		panic(fmt.Sprintf("BUG: got applied %d, want at most %d", a.Index, c.handed))
+	if a.Index > c.log.handed {
+		panic(fmt.Sprintf("BUG: got applied %d, want at most %d", a.Index, c.log.handed))
 	}
 	c.caughtUp.opened = true
 	c.finishApplies(a.Index)
-	if a.Lead != 0 && a.Lead == c.term && c.leading {
-		c.preparer = a.Preparer
-		c.updateISR()
+	if a.Lead != 0 && a.Lead == c.raft.term && c.raft.leading {
+		c.proposals.preparer = a.Preparer
+		c.isr.update(c.now)
 	}
 	c.maybeChangeMembers()
-	c.trim()
-	c.noteActivity()
+	c.retention.trim()
+	c.retention.noteActivity(c.now)
 }
 
 // mayApplySilently reports whether the core can wait for its next turn to learn that some entries are
@@ -267,47 +266,45 @@ func (c *Core) Applied(a applier.Applied) {
 // is silent, which bounds what an idle replica leaves untrimmed. Without peers it needs no applied entry,
 // so it keeps none that pins a large request.
 func (c *Core) mayApplySilently() bool {
-	return !c.awake && c.applies.len() == 0 && c.caughtUp.announced && !(c.pinsMuch && c.members.alone())
+	return !c.quiescence.awake && c.log.applies.len() == 0 && c.caughtUp.announced &&
+		!(c.proposals.pinsMuch && c.members.alone())
 }
 
 // AppliedSilently reports the index of the last silent Apply that the state machine has applied.
 func (c *Core) AppliedSilently(index uint64) {
-	if c.applies.len() > 0 && c.applies.first().index <= index {
+	if c.log.applies.len() > 0 && c.log.applies.first().index <= index {
 		c.finishApplies(index)
 		c.maybeChangeMembers()
-		c.trim()
+		c.retention.trim()
 	}
 }
 
 // finishApplies tells raft that the entries up to an index are applied.
 func (c *Core) finishApplies(index uint64) {
-	for c.applies.len() > 0 && c.applies.first().index <= index {
-		taken := c.applies.pop()
-		c.noteApplied(taken.index, taken.last)
-		if c.leading && taken.term == c.term {
-			c.pending.count -= taken.own.count
-			c.pending.bytes -= taken.own.bytes
+	for c.log.applies.len() > 0 && c.log.applies.first().index <= index {
+		taken := c.log.applies.pop()
+		c.log.noteApplied(taken.index, taken.last)
+		if c.raft.leading && taken.term == c.raft.term {
+			c.proposals.pending.count -= taken.own.count
+			c.proposals.pending.bytes -= taken.own.bytes
 		}
-		c.stepRaft(taken.response)
+		c.raft.step(taken.response)
 	}
 }
 
-// noteApplied advances the applied index. It never goes back, although an installed snapshot may overtake
-// entries that the applier received earlier.
-func (c *Core) noteApplied(index, term uint64) {
-	if index > c.applied {
-		c.applied, c.caughtUp.appliedTerm = index, term
+// announce emits the events of the owner, for all that has changed since the last ones.
+func (c *Core) announce() {
+	isReady := c.proposals.preparer != nil
+	now := LeaderChanged{Group: c.group, Leader: c.raft.leader, Term: c.raft.term, Ready: isReady}
+	// A replica that has not heard of a leader yet has no news.
+	if now != c.announced && (now.Leader != 0 || c.announced != LeaderChanged{}) {
+		c.announced = now
+		c.out.effects().Changes = append(c.out.effects().Changes, now)
 	}
-}
-
-// Tokens name an append or a load: 24 bits of incarnation, 40 bits of sequence.
-const sequenceBits = 40
-
-func token(incarnation uint32, sequence uint64) uint64 {
-	return uint64(incarnation)<<sequenceBits | sequence&(1<<sequenceBits-1)
-}
-
-// ofIncarnation reports whether a token was given out by an incarnation.
-func ofIncarnation(token uint64, incarnation uint32) bool {
-	return token>>sequenceBits == uint64(incarnation)&(1<<(64-sequenceBits)-1)
+	if c.raft.leading && isReady {
+		c.isr.announce(c.reconfiguration.changing() || c.members.joint() || !c.reconfiguration.sealed())
+	}
+	if !c.raft.unreadable && c.caughtUp.announce(&c.log, c.raft.term, isReady) {
+		c.out.effects().CaughtUp = true
+	}
 }

@@ -105,7 +105,7 @@ func (a *Actor) reopen(c *kit.Context, repaired bool) {
 }
 
 func (a *Actor) startRecopy(c *kit.Context) {
-	r, sources := a.recopy, a.core.recopySources()
+	r, sources := a.recopy, a.core.members.recopySources(!a.config.Unreadable)
 	if len(sources) == 0 || !a.canFetch() {
 		a.publishRecopy(c, &RecopyStatus{Err: ErrNoSource})
 		return
@@ -139,12 +139,12 @@ func (a *Actor) recopied(c *kit.Context, m catchup.Done) {
 }
 
 // sources returns the other reachable data replicas among ids, the intact ones first.
-func (c *Core) sources(ids []uint64) []uint64 {
+func (ms *members) sources(ids []uint64) []uint64 {
 	var intact, others []uint64
 	for _, id := range union(ids) {
 		switch {
-		case id == c.replica || IsWitness(id) || !c.reachable(id):
-		case c.needsRepair(id):
+		case id == ms.replica || IsWitness(id) || !ms.reachable(id):
+		case ms.needsRepair(id):
 			others = append(others, id)
 		default:
 			intact = append(intact, id)
@@ -154,10 +154,10 @@ func (c *Core) sources(ids []uint64) []uint64 {
 }
 
 // recopySources includes this replica if all others are damaged too, since it may have what they lack.
-func (c *Core) recopySources() []uint64 {
-	sources := c.sources(slices.Concat(c.members.all(), c.want.Voters))
-	if len(sources) > 0 && c.needsRepair(sources[0]) && !c.unreadable {
-		return append(sources, c.replica)
+func (ms *members) recopySources(isReadable bool) []uint64 {
+	sources := ms.sources(slices.Concat(ms.all(), ms.want.Voters))
+	if len(sources) > 0 && ms.needsRepair(sources[0]) && isReadable {
+		return append(sources, ms.replica)
 	}
 	return sources
 }
@@ -165,26 +165,21 @@ func (c *Core) recopySources() []uint64 {
 // Yield transfers the leadership of a damaged replica to a member of the ISR that can keep it. Damaged
 // replicas do not pass it to each other.
 func (c *Core) Yield() {
-	if c.drainReady(); !c.leading || c.transferring() {
+	if c.drainReady(); !c.raft.leading || c.transfer.running() {
 		return
 	}
 	intact := slices.DeleteFunc(slices.Clone(c.members.Voters), func(id uint64) bool {
-		return c.needsRepair(id) || c.gradeOf(id) >= health.Impaired
+		return c.members.needsRepair(id) || c.members.gradeOf(id) >= health.Impaired
 	})
-	c.beginTransfer(c.successor(intact), nil)
+	c.beginTransfer(c.transfer.successor(intact))
 }
-
-// neverLeads reports whether this replica only votes and stores entries.
-func (c *Core) neverLeads() bool { return c.isWitness() || c.unreadable }
-
-func (c *Core) needsRepair(replica uint64) bool { return c.damage != nil && c.damage(c.group, replica) }
 
 // awaitsRepair reports whether a voter that is to leave may have the only intact copy of a batch, because one
 // that stays is damaged and no intact one is in sync.
-func (c *Core) awaitsRepair() bool {
-	staying := WithoutWitnesses(c.want.Voters)
-	leaves := func(id uint64) bool { return !IsWitness(id) && !c.want.has(id) }
-	complete := func(id uint64) bool { return c.isr.has(id) && !c.needsRepair(id) }
-	return slices.ContainsFunc(c.members.Voters, leaves) && slices.ContainsFunc(staying, c.needsRepair) &&
-		!slices.ContainsFunc(staying, complete)
+func (r *reconfiguration) awaitsRepair() bool {
+	staying := WithoutWitnesses(r.members.want.Voters)
+	leaves := func(id uint64) bool { return !IsWitness(id) && !r.members.want.has(id) }
+	complete := func(id uint64) bool { return r.isr.has(id) && !r.members.needsRepair(id) }
+	return slices.ContainsFunc(r.members.Voters, leaves) &&
+		slices.ContainsFunc(staying, r.members.needsRepair) && !slices.ContainsFunc(staying, complete)
 }

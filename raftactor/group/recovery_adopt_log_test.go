@@ -34,8 +34,8 @@ func TestTheNextGroupCommitsWhatWasOpen(t *testing.T) {
 	s := &single{Core: core}
 	s.run()
 	s.storage(&verbatim{})
-	if s.preparer == nil || s.term != 101 || s.applied != 5 {
-		t.Errorf("got ready %t in term %d with %d applied, want all 5 in term 101", s.preparer != nil, s.term, s.applied)
+	if s.proposals.preparer == nil || s.raft.term != 101 || s.log.applied != 5 {
+		t.Errorf("got ready %t in term %d with %d applied, want all 5 in term 101", s.proposals.preparer != nil, s.raft.term, s.log.applied)
 	}
 	if string(state.Entries[1].Data) != string(change) || len(state.ConfState) == 0 {
 		t.Error("the state of the former group was changed")

@@ -62,25 +62,30 @@ type ReplicaState struct {
 // HasFormerLog.
 func (c *Core) ReplicaState() (ReplicaState, error) {
 	s := ReplicaState{
-		Replica: c.replica, Leads: c.leading,
+		Replica: c.replica, Leads: c.raft.leading,
 		InstallingSnapshot: c.snapshotTransfer.running || c.snapshotTransfer.ready != nil,
-		Checkpoint:         c.tail.PrevIndex(), Witness: IsWitness(c.replica), Abstains: c.abstention != nil,
+		Checkpoint:         c.log.tail.PrevIndex(), Witness: IsWitness(c.replica), Abstains: c.abstention.active,
 	}
-	s.Last, s.LastTerm = c.tail.End()
+	s.Last, s.LastTerm = c.log.tail.End()
 	if s.Abstains {
-		s.Bounds = c.bounds()
+		s.Bounds = c.abstention.bounds()
 	}
-	if len(c.members.Voters) == 0 {
-		return s, nil
-	}
-	present := c.members
-	present.Index = c.handed
 	var err error
-	s.Memberships, err = present.withChanges(c.group, c.tail.All())
-	if c.isRewritten() { // Only the entries up to the floor can be compared with those of others.
+	s.Memberships, err = c.log.memberships(c.members.Membership)
+	// Of a rewritten log, only the entries up to the floor can be compared with those of others.
+	if s.Memberships != nil && c.log.isRewritten() {
 		s.Last, s.LastTerm, s.Memberships[0].Index = s.Bounds.Floor, s.Bounds.FloorTerm, s.Bounds.Floor
 	}
 	return s, err
+}
+
+// memberships returns ReplicaState.Memberships, given the one that is in force.
+func (l *replicaLog) memberships(present Membership) ([]Membership, error) {
+	if len(present.Voters) == 0 {
+		return nil, nil
+	}
+	present.Index = l.handed
+	return present.withChanges(l.group, l.tail.All())
 }
 
 // withChanges returns m, and then the memberships that the changes among the entries after m.Index lead to.

@@ -32,15 +32,15 @@ type Bounds struct {
 }
 
 // bounds leaves out an operator's permission until all voters have failed to offer the lost entries.
-func (c *Core) bounds() *Bounds {
-	r := c.shownRemnant()
+func (a *abstention) bounds() *Bounds {
+	r := a.shownRemnant()
 	flags := r.flags
-	if !c.abstention.lacksEntries {
+	if !a.isLacking {
 		flags &^= flagGivenUp | flagFilled
 	}
-	if c.isStalled() {
+	if a.isStalled() {
 		flags |= flagStalled
-	} else if len(r.detached) > 0 && !c.isWitness() {
+	} else if len(r.detached) > 0 && !a.raft.isWitness() {
 		flags |= flagMayOffer
 	}
 	return &Bounds{r.floor.term, r.floor.index, r.ceiling.term, r.ceiling.index, flags}

@@ -28,7 +28,7 @@ func newSalvagedCluster(t *testing.T, seed uint64, ids []uint64) *salvagedCluste
 	c := &salvagedCluster{cluster: newClusterOf(t, seed, ids, ids), earlier: map[*replica]wal.State{}}
 	c.fixed = true
 	for _, r := range c.replicas {
-		r.defersLoss, r.core.defersLoss = true, true
+		r.defersLoss, r.core.abstention.defersLoss = true, true
 	}
 	c.heal()
 	c.remember()
@@ -81,7 +81,7 @@ func (c *salvagedCluster) isolate(r *replica) {
 
 func (c *salvagedCluster) raiseTerm() {
 	for _, r := range c.replicas {
-		r.core.RaiseTerm(r.core.term + 1<<21)
+		r.core.RaiseTerm(r.core.raft.term + 1<<21)
 		r.run()
 		c.collect(r)
 	}
@@ -90,7 +90,7 @@ func (c *salvagedCluster) raiseTerm() {
 // giveUp follows the advice of the first replica that asks for it.
 func (c *salvagedCluster) giveUp() {
 	for _, r := range c.replicas {
-		if r.core.stall() == LacksEntries {
+		if r.core.abstention.stall() == LacksEntries {
 			state := r.disk.load()
 			found := wal.InspectedGroup{State: state, Consistent: endOf(state).index, EndKnown: true}
 			r.disk.state, _, _ = GivenUp(found, func(wal.State, uint64, []byte) []byte { return nil })
@@ -110,10 +110,10 @@ func (c *salvagedCluster) maybeReplaceGroup() {
 			c.t.Fatal(err)
 		}
 		state.HasFormerLog = true
-		states, term = append(states, state), max(term, r.core.term+1)
+		states, term = append(states, state), max(term, r.core.raft.term+1)
 	}
 	plan := PlanRecovery(states, c.want.Voters, func(uint64) bool { return false })
-	isStalled := slices.ContainsFunc(c.replicas, func(r *replica) bool { return r.core.stall() != 0 })
+	isStalled := slices.ContainsFunc(c.replicas, func(r *replica) bool { return r.core.abstention.stall() != 0 })
 	if !isStalled || !plan.Lossless && !plan.Salvaged {
 		return
 	}

@@ -261,7 +261,7 @@ func (r *remnant) storedWith(state wal.State) wal.State {
 	return state
 }
 
-// impliedCommit returns the index of the last membership change but one, or 0; see storageAppend.
+// impliedCommit returns the index of the last membership change but one, or 0; see replicaLog.update.
 func impliedCommit(entries []wal.Entry) (commit uint64) {
 	var last uint64
 	for _, e := range entries {

@@ -54,7 +54,7 @@ func bootstrapped(u wal.Update) wal.State {
 // dropped may have been acknowledged.
 //
 // The commit index is the one field that is raised. It may be older than the checkpoint, as it is written
-// only along with something else (see storageAppend); that the machine holds everything up to the
+// only along with something else (see replicaLog.update); that the machine holds everything up to the
 // checkpoint proves that this much was committed.
 //
 // The replica need not be a member: a removed replica may be started once more before it is deleted. It is

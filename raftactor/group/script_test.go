@@ -92,7 +92,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData, r *replica) {
 	case "lost": // the replica was given up: all others hear of it
 		for _, id := range s.voters {
 			if id != r.id {
-				s.replicas[id].core.ReplicaLost(r.id, r.core.term)
+				s.replicas[id].core.ReplicaLost(r.id, r.core.raft.term)
 				s.replicas[id].run()
 			}
 		}
@@ -116,7 +116,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData, r *replica) {
 	case "storage": // WAL and applier work until nothing is left
 		r.storage()
 	case "campaign":
-		r.core.Campaign()
+		r.core.raft.campaign()
 		r.run()
 	case "tick":
 		s.tick(t, d, r)
@@ -197,7 +197,7 @@ func (s *script) node(t *testing.T, d *datadriven.TestData) {
 	}
 	for _, id := range s.voters {
 		if int32(id) != int32(changed) && !s.down[int32(id)] {
-			s.replicas[id].core.NodeChanged(int32(changed))
+			s.replicas[id].core.NodeChanged(NodeChanged{Node: int32(changed)})
 			s.replicas[id].run()
 		}
 	}
@@ -234,7 +234,7 @@ func (s *script) tick(t *testing.T, d *datadriven.TestData, r *replica) {
 
 // probe runs the exchange that precedes a change of the voters, and stops when the leader has proposed it.
 func (s *script) probe(t *testing.T, leader *replica) {
-	before := leader.core.want.proposed
+	before := leader.core.reconfiguration.proposed
 	for range electionTicks {
 		leader.advance()
 		leader.core.Tick()
@@ -250,7 +250,7 @@ func (s *script) probe(t *testing.T, leader *replica) {
 				s.deliverTo(s.replicas[id], 0)
 			}
 		}
-		if leader.core.want.proposed != before {
+		if leader.core.reconfiguration.proposed != before {
 			return
 		}
 	}
@@ -291,10 +291,10 @@ func (s *script) crash(r *replica) {
 
 func (s *script) state(c *Core) {
 	fmt.Fprintf(&s.trace, "leader=%d term=%d ready=%t last=%d handed=%d applied=%d pending=%d/%d waiters=%d\n",
-		c.leader, c.term, c.preparer != nil, c.last, c.handed, c.applied,
-		c.pending.count, c.pending.bytes, c.waiters.len())
+		c.raft.leader, c.raft.term, c.proposals.preparer != nil, c.log.last, c.log.handed, c.log.applied,
+		c.proposals.pending.count, c.proposals.pending.bytes, c.proposals.waiters.len())
 	fmt.Fprintf(&s.trace, "tail: after %d/%d, %d entries; appends under way %d, applies under way %d, ticks %t\n",
-		c.tail.PrevTerm(), c.tail.PrevIndex(), len(c.tail.All()), c.appends.len(), c.applies.len(), c.awake)
+		c.log.tail.PrevTerm(), c.log.tail.PrevIndex(), len(c.log.tail.All()), c.log.appends.len(), c.log.applies.len(), c.quiescence.awake)
 }
 
 func (s *script) boot(r *replica) {

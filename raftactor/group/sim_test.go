@@ -374,7 +374,7 @@ func (r *replica) advance() {
 	r.now++
 	r.send(r.held)
 	r.held = nil
-	if r.progress > r.core.applied {
+	if r.progress > r.core.log.applied {
 		r.core.AppliedSilently(r.progress)
 		r.run()
 	}
@@ -394,7 +394,7 @@ func (r *replica) storage() {
 
 // die gives the core up as the actor does. Its appends are still on their way.
 func (r *replica) die(err error) {
-	r.ended = r.core.term
+	r.ended = r.core.raft.term
 	answers, _ := r.core.Abandon(err)
 	for _, a := range answers {
 		r.reply(a.Proposed)

@@ -6,7 +6,7 @@ import "testing"
 // members are taken in ticks.
 func TestALonelyLeaderWakesUpForOthersToCome(t *testing.T) {
 	s := newSingle(t, &verbatim{})
-	if s.awake {
+	if s.quiescence.awake {
 		t.Fatal("a group of one wants ticks")
 	}
 	s.Want(Want{Voters: []uint64{1}})
@@ -14,12 +14,12 @@ func TestALonelyLeaderWakesUpForOthersToCome(t *testing.T) {
 		s.Tick()
 		s.run()
 	}
-	if s.awake {
+	if s.quiescence.awake {
 		t.Fatal("a group that has the members that it should have wants ticks")
 	}
 	s.Want(Want{Voters: []uint64{1, 2}})
 	s.run()
-	if !s.awake {
+	if !s.quiescence.awake {
 		t.Fatal("nothing will ever ask the second member to come")
 	}
 	for range 3 {

@@ -23,7 +23,7 @@ func (a *Actor) catchUp(c *kit.Context, m CatchUp) {
 		Msg("replica is catching up from another one")
 	config := a.fetchConfig(from)
 	if from != m.From {
-		config.MinIndex = a.core.hard.Commit + 1
+		config.MinIndex = a.core.log.hard.Commit + 1
 	}
 	a.catchup = c.Spawn("catchup", catchup.Spec(config))
 }
@@ -31,7 +31,7 @@ func (a *Actor) catchUp(c *kit.Context, m CatchUp) {
 // nextSource returns the leader, unless a transfer from it has broken off, as it does at damage. Then each of
 // the other replicas gets one turn.
 func (a *Actor) nextSource(leader uint64) uint64 {
-	others := slices.DeleteFunc(a.core.sources(a.core.snapshotTransfer.voters),
+	others := slices.DeleteFunc(a.core.members.sources(a.core.snapshotTransfer.voters),
 		func(id uint64) bool { return id == leader })
 	if a.failedSources == 0 || a.failedSources > len(others) || !a.config.AnySource {
 		a.failedSources = 0

@@ -30,6 +30,10 @@ import (
 // snapshot as the janitor has made durable (janitor.Copied), and the next transfer resumes there. The leader
 // repeats MsgSnap every snapshotRetryTicks; a follower with a running transfer ignores that.
 type snapshotTransfer struct {
+	raft    *raftNode
+	log     *replicaLog
+	members *members
+
 	running bool // the catchup actor is fetching a snapshot
 	ready   *Installed
 	ticks   int // on a leader: paces the repetition of MsgSnap
@@ -54,50 +58,50 @@ const snapshotRetryTicks = 30
 
 // snapshot returns the metadata of a snapshot at the applied index, or nil if none is available now. A
 // witness installs this metadata as its whole state, so the membership must be that of exactly this index.
-func (c *Core) snapshot() *raftpb.Snapshot {
-	term, err := c.tail.Term(c.applied)
-	if err != nil || c.applied == 0 || c.applied < c.members.Index {
+func (s *snapshotTransfer) snapshot() *raftpb.Snapshot {
+	term, err := s.log.tail.Term(s.log.applied)
+	if err != nil || s.log.applied == 0 || s.log.applied < s.members.Index {
 		return nil // not durable here yet, or the members are those of a later state
 	}
 	return &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{
-		Index: new(c.applied), Term: &term, ConfState: c.members.conf(),
+		Index: new(s.log.applied), Term: &term, ConfState: s.members.conf(),
 	}}
 }
 
 // stepSnapshot handles a leader's MsgSnap, and starts a snapshot transfer if this replica needs the data.
 func (c *Core) stepSnapshot(m *raftpb.Message) {
-	if m.GetTerm() < c.term || raft.IsEmptySnap(m.GetSnapshot()) {
+	if m.GetTerm() < c.raft.term || raft.IsEmptySnap(m.GetSnapshot()) {
 		return
 	}
 	// The message proves that the leader is alive, even if raft does not get to see it.
-	c.stepRaft(&raftpb.Message{
+	c.raft.step(&raftpb.Message{
 		Type: raftpb.MsgHeartbeat.Enum(), From: m.From, To: m.To, Term: m.Term, Commit: new(uint64(0)),
 	})
 	c.drainReady()
 	meta := m.GetSnapshot().GetMetadata()
-	known, err := c.tail.Term(meta.GetIndex())
+	known, err := c.log.tail.Term(meta.GetIndex())
 	switch {
-	case meta.GetIndex() <= c.hard.Commit, err == nil && known == meta.GetTerm():
+	case meta.GetIndex() <= c.log.hard.Commit, err == nil && known == meta.GetTerm():
 		m.Snapshot.Metadata.ConfState = raftpb.EnsureConfState(meta.GetConfState())
-		c.stepRaft(m) // raft answers, and has no need of data
-	case c.isWitness():
+		c.raft.step(m) // raft answers, and has no need of data
+	case c.raft.isWitness():
 		c.installWitnessSnapshot(meta)
 	case c.snapshotTransfer.running || c.snapshotTransfer.ready != nil:
 	default:
 		c.lowDisk.holdsUp = false
 		c.snapshotTransfer.running, c.snapshotTransfer.voters = true, meta.GetConfState().GetVoters()
-		c.effects().CatchUps = append(c.effects().CatchUps, CatchUp{From: m.GetFrom()})
+		c.out.effects().CatchUps = append(c.out.effects().CatchUps, CatchUp{From: m.GetFrom()})
 	}
-	c.awaitCommit(m.GetTerm(), meta.GetIndex())
+	c.caughtUp.await(m.GetTerm(), meta.GetIndex())
 }
 
 // CatchUpFailed reports that the snapshot transfer has failed. The leader is told, and sends MsgSnap again.
 func (c *Core) CatchUpFailed() {
 	c.snapshotTransfer.running = false
-	c.wake()
-	if c.leader != raft.None && !c.leading {
-		c.effects().Send = append(c.effects().Send, &raftpb.Message{
-			Type: raftpb.MsgSnapStatus.Enum(), From: new(c.replica), To: new(c.leader), Term: new(c.term),
+	c.quiescence.wake()
+	if c.raft.hasLeader() && !c.raft.leading {
+		c.out.send(&raftpb.Message{
+			Type: raftpb.MsgSnapStatus.Enum(), From: new(c.replica), To: new(c.raft.leader), Term: new(c.raft.term),
 			Reject: new(true),
 		})
 	}
@@ -120,9 +124,9 @@ func (c *Core) CatchUpFailed() {
 // entry, which a restart rejects. Raft would also acknowledge entries to that leader which it never sent.
 func (c *Core) Installed(state Installed) {
 	c.snapshotTransfer.running = false
-	c.wake()
+	c.quiescence.wake()
 	c.drainReady()
-	if c.leading || c.leader == raft.None || state.Term > c.term || state.Index <= c.hard.Commit {
+	if c.raft.leading || !c.raft.hasLeader() || state.Term > c.raft.term || state.Index <= c.log.hard.Commit {
 		return
 	}
 	conf := new(raftpb.ConfState)
@@ -130,8 +134,8 @@ func (c *Core) Installed(state Installed) {
 		panic(fmt.Sprintf("BUG: got a membership at %d that cannot be read: %v", state.Index, err))
 	}
 	c.snapshotTransfer.ready = &state
-	c.stepRaft(&raftpb.Message{
-		Type: raftpb.MsgSnap.Enum(), From: new(c.leader), To: new(c.replica), Term: new(c.term),
+	c.raft.step(&raftpb.Message{
+		Type: raftpb.MsgSnap.Enum(), From: new(c.raft.leader), To: new(c.replica), Term: new(c.raft.term),
 		Snapshot: &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{
 			Index: &state.Index, Term: &state.Term, ConfState: raftpb.EnsureConfState(conf),
 		}},
@@ -141,17 +145,16 @@ func (c *Core) Installed(state Installed) {
 }
 
 // appendInstalled adds the checkpoint of a snapshot that raft has accepted to a WAL update.
-func (c *Core) appendInstalled(u *wal.Update, snapshot *raftpb.Snapshot) *Installed {
-	state, meta := c.snapshotTransfer.ready, snapshot.GetMetadata()
+func (s *snapshotTransfer) appendInstalled(u *wal.Update, snapshot *raftpb.Snapshot) *Installed {
+	state, meta := s.ready, snapshot.GetMetadata()
 	if state == nil || meta.GetIndex() != state.Index || meta.GetTerm() != state.Term {
 		panic(fmt.Sprintf("BUG: got a snapshot at %d, want none but that of a state installed", meta.GetIndex()))
 	}
-	c.snapshotTransfer.installing++
+	s.installing++
 	u.ConfState = state.ConfState
 	u.Checkpoint = &wal.Checkpoint{
 		Index: state.Index, Term: state.Term, ConfState: state.ConfState, Machine: state.Machine,
 	}
-	c.last, c.election.lastTerm = state.Index, state.Term
 	return state
 }
 
@@ -162,65 +165,31 @@ func (c *Core) installed(state *Installed) {
 		panic("BUG: " + err.Error())
 	}
 	c.snapshotTransfer.installing--
-	c.tail.Restart(state.Index, state.Term)
-	c.handed = max(c.handed, state.Index)
-	c.noteApplied(state.Index, state.Term)
+	c.log.tail.Restart(state.Index, state.Term)
+	c.log.handed = max(c.log.handed, state.Index)
+	c.log.noteApplied(state.Index, state.Term)
 	c.changedMembers(state.Index, conf)
-	c.effects().Installs = append(c.effects().Installs, janitor.Checkpointed{
+	c.out.effects().Installs = append(c.out.effects().Installs, janitor.Checkpointed{
 		Group: c.group, Index: state.Index, Machine: state.Machine,
 	})
-	c.effects().Positions = append(c.effects().Positions, *state)
+	c.out.effects().Positions = append(c.out.effects().Positions, *state)
 }
 
-// tickSnapshotTransfer makes a leader repeat MsgSnap to the followers that still need a snapshot.
-func (c *Core) tickSnapshotTransfer() {
-	if !c.leading {
+// tick makes a leader repeat MsgSnap to the followers that still need a snapshot.
+func (s *snapshotTransfer) tick() {
+	if !s.raft.leading {
 		return
 	}
-	if c.snapshotTransfer.ticks++; c.snapshotTransfer.ticks%snapshotRetryTicks != 0 {
+	if s.ticks++; s.ticks%snapshotRetryTicks != 0 {
 		return
 	}
 	var waiting []uint64
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+	s.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 		if pr.State == tracker.StateSnapshot {
 			waiting = append(waiting, id)
 		}
 	})
 	for _, id := range waiting {
-		c.node.ReportSnapshot(id, raft.SnapshotFailure)
-	}
-}
-
-// caughtUp tracks whether this replica has applied everything that was committed before it started.
-type caughtUp struct {
-	announced   bool
-	opened      bool   // the state machine is open, so the applied state is visible
-	term, index uint64 // committed when this replica first heard of the leader of a term
-	appliedTerm uint64 // term of the last entry applied
-}
-
-// noteCommit records the commit index in the first MsgApp of each term.
-func (c *Core) noteCommit(m *raftpb.Message) {
-	if m.GetType() == raftpb.MsgApp {
-		c.awaitCommit(m.GetTerm(), m.GetCommit())
-	}
-}
-
-func (c *Core) awaitCommit(term, index uint64) {
-	if up := &c.caughtUp; term > up.term {
-		up.term, up.index = term, index
-	}
-}
-
-// announceCaughtUp reports, once, that this replica has everything that was committed when it started. Two
-// conditions make that certain. A new leader may not know yet what its predecessors have committed, but its
-// own first entry comes after all of that; and a leader that has led for long had committed this much when it
-// was first heard of. The machine must be open, too: the content of a checkpoint counts as applied from the
-// start, but is visible only when the machine has read it.
-func (c *Core) announceCaughtUp() {
-	up := &c.caughtUp
-	follows := up.term == c.term && up.appliedTerm == c.term && c.applied >= up.index
-	if !up.announced && up.opened && !c.unreadable && (c.preparer != nil || follows) {
-		up.announced, c.effects().CaughtUp = true, true
+		s.raft.ReportSnapshot(id, raft.SnapshotFailure)
 	}
 }

@@ -18,8 +18,8 @@ func newFollower(t *testing.T) *replica {
 	}
 	r.accept(&raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(1)), Term: new(uint64(2))})
 	r.storage()
-	if r.core.leader != 1 || r.core.term != 2 {
-		t.Fatalf("got leader %d of term %d, want 1 of 2", r.core.leader, r.core.term)
+	if r.core.raft.leader != 1 || r.core.raft.term != 2 {
+		t.Fatalf("got leader %d of term %d, want 1 of 2", r.core.raft.leader, r.core.raft.term)
 	}
 	r.outbox = nil
 	return r

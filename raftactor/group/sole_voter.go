@@ -47,4 +47,6 @@ func Rewritten(found wal.InspectedGroup, state wal.State) wal.State {
 	return state
 }
 
-func (c *Core) isRewritten() bool { return c.remnant() != nil && c.remnant().flags&flagRewritten != 0 }
+func (l *replicaLog) isRewritten() bool {
+	return l.remnant != nil && l.remnant.flags&flagRewritten != 0
+}

@@ -100,14 +100,14 @@ func (s *Status) SetWant(want Want) {
 
 // publish writes the status of a core.
 func (s *Status) publish(c *Core) {
-	s.leader.Store(c.leader)
-	s.term.Store(c.term)
-	s.ready.Store(c.preparer != nil)
-	s.commit.Store(c.hard.Commit)
-	s.applied.Store(c.applied)
-	s.last.Store(c.last)
-	s.tailBytes.Store(c.tail.Bytes())
-	s.leads.Store(c.leading)
+	s.leader.Store(c.raft.leader)
+	s.term.Store(c.raft.term)
+	s.ready.Store(c.proposals.preparer != nil)
+	s.commit.Store(c.log.hard.Commit)
+	s.applied.Store(c.log.applied)
+	s.last.Store(c.log.last)
+	s.tailBytes.Store(c.log.tail.Bytes())
+	s.leads.Store(c.raft.leading)
 	s.peers.Store(c.members.peers())
 	s.awake.Store(c.Awake())
 }

@@ -39,10 +39,10 @@ func TestLeadersThatAreRemovedTakeTurns(t *testing.T) {
 	turns, got := new(RoundRobin), map[uint64]int{}
 	for range 4 {
 		g := newGrowingGroup(t, 3, 0)
-		g.leader.core.successors = turns
+		g.leader.core.transfer.successors = turns
 		g.setWant(Want{Voters: []uint64{2, 3}})
 		g.pass(electionTicks)
-		got[g.replica(2).core.leader]++
+		got[g.replica(2).core.raft.leader]++
 	}
 	if want := map[uint64]int{2: 2, 3: 2}; !maps.Equal(got, want) {
 		t.Errorf("got the leaders %v, want %v", got, want)
@@ -63,11 +63,11 @@ func TestNodeInMaintenanceIsTheLastResort(t *testing.T) {
 	} {
 		g := newGrowingGroup(t, 3, 0)
 		g.setWant(Want{Voters: upTo(3), Preferred: 2})
-		g.leader.core.inMaintenance = func(node int32) bool { return slices.Contains(test.maintenance, node) }
+		g.leader.core.members.inMaintenance = func(node int32) bool { return slices.Contains(test.maintenance, node) }
 		test.do(g.leader.core)
 		g.leader.run()
 		g.pass(electionTicks)
-		if got := g.replica(3).core.leader; got != test.want {
+		if got := g.replica(3).core.raft.leader; got != test.want {
 			t.Errorf("%s: got leader %d, want %d", name, got, test.want)
 		}
 	}

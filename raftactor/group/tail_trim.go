@@ -1,9 +1,9 @@
 package group
 
 import (
-	"slices"
-
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
 )
@@ -30,11 +30,18 @@ import (
 // when it becomes old, and then uses only the memory that is counted for it. Entries that were loaded from
 // the WAL are copied too. An entry from a peer has memory of its own from the start; see package wire.
 
-// ages distinguishes young entries from old ones. A leader samples its applied index in its first turn after
+// retention trims the tail by the table above. It never trims an entry that is not applied.
+//
+// To tell young entries from old ones, a leader samples its applied index in its first turn after
 // ageTicks, and an entry is old at the second sample, or when the group has been idle for idleWorkTicks. The
 // followers learn what is old from appends and from Commit. One that misses the last of these keeps its young
 // entries until the next. Heartbeats count as samples too, for leaders of an older version.
-type ages struct {
+type retention struct {
+	raft    *raftNode
+	log     *replicaLog
+	members *members
+
+	activeAt  uint64 // on a leader: when entries were last committed, applied or acknowledged
 	sampledAt uint64 // on a leader: the time of the last sample
 	seen      uint64 // the index at the last sample
 	old       uint64 // the index at the sample before that
@@ -46,94 +53,100 @@ type ages struct {
 }
 
 // maybeAge takes a leader's next sample if that is due.
-func (c *Core) maybeAge() {
-	if c.now >= c.ages.sampledAt+ageTicks {
-		c.ages.sampledAt = c.now
-		c.age(c.applied)
+func (r *retention) maybeAge(now uint64) {
+	if now >= r.sampledAt+ageTicks {
+		r.sampledAt = now
+		r.age(r.log.applied)
 	}
 }
 
 // age takes a sample.
-func (c *Core) age(committed uint64) {
-	old := c.ages.seen
-	c.ages.seen = max(old, min(committed, c.tail.Last()))
-	c.ageTo(old)
+func (r *retention) age(committed uint64) {
+	old := r.seen
+	r.seen = max(old, min(committed, r.log.tail.Last()))
+	r.ageTo(old)
 }
 
 // ageTo makes the entries up to an index old, trims the tail, and detaches those that remain.
-func (c *Core) ageTo(index uint64) {
-	before := c.ages.old
+func (r *retention) ageTo(index uint64) {
+	before := r.old
 	if index <= before {
 		return
 	}
-	c.ages.old = index
-	c.trim()
-	c.tail.Detach(before, min(index, c.ages.local))
+	r.old = index
+	r.trim()
+	r.log.tail.Detach(before, min(index, r.local))
 }
 
-// ageAll makes all applied entries of an idle leader old. It tells the followers only if they have something
-// to trim, so a group with small and rare entries sends nothing. Older versions ignore the Commit.
-func (c *Core) ageAll() {
-	c.ageTo(c.applied)
-	c.trim() // also what a peer has acknowledged since the last apply
-	if c.ages.excess {
-		c.ages.excess = false
-		out := c.effects()
-		out.Commit, out.HoldCommit = c.commit(), false
-		out.CommitTo = slices.DeleteFunc(c.members.all(), func(id uint64) bool {
-			return id == c.replica || !c.reachable(id)
-		})
-	}
+// ageAll makes all applied entries of an idle leader old. It reports whether the followers have something to
+// trim. Only then are they told, so a group with small and rare entries sends nothing.
+func (r *retention) ageAll(now uint64) (tellsFollowers bool) {
+	r.ageTo(r.log.applied)
+	r.trim() // also what a peer has acknowledged since the last apply
+	r.activeAt, r.excess, tellsFollowers = now, false, r.excess
+	return tellsFollowers
 }
 
 // noteActivity is called when entries have been committed, applied or acknowledged. It postpones ageAll.
-func (c *Core) noteActivity() {
-	if c.leading {
-		c.activeAt = c.now
-		c.ages.excess = c.ages.excess || c.tail.Bytes() > min(keepTailBytes, c.tail.Budget().Share())
+func (r *retention) noteActivity(now uint64) {
+	if r.raft.leading {
+		r.activeAt = now
+		r.excess = r.excess || r.log.tail.Bytes() > min(keepTailBytes, r.log.tail.Budget().Share())
 	}
 }
 
 // attachAge puts ages.old into the Vote field of a MsgApp, which raft does not use.
-func (c *Core) attachAge(m *raftpb.Message) {
-	if c.ages.sent == nil || *c.ages.sent != c.ages.old {
-		c.ages.sent = new(c.ages.old)
+func (r *retention) attachAge(m *raftpb.Message) {
+	if r.sent == nil || *r.sent != r.old {
+		r.sent = new(r.old)
 	}
-	m.Vote = c.ages.sent
+	m.Vote = r.sent
 }
 
 // followAge lets the entries of a follower age by a message of its leader.
-func (c *Core) followAge(m *raftpb.Message) {
+func (r *retention) followAge(m *raftpb.Message) {
 	switch m.GetType() {
 	case raftpb.MsgApp:
-		c.ageTo(m.GetVote())
+		r.ageTo(m.GetVote())
 	case raftpb.MsgHeartbeat:
-		c.age(m.GetCommit())
+		r.age(m.GetCommit())
 	}
 }
 
 // trim drops the applied entries that are not to be kept.
-func (c *Core) trim() {
-	if c.remnant() != nil {
+func (r *retention) trim() {
+	if r.log.remnant != nil {
 		return
 	}
-	t := &c.tail
-	unneeded := min(c.applied, t.Last())
-	if c.members.alone() {
+	t := &r.log.tail
+	unneeded := min(r.log.applied, t.Last())
+	if r.members.alone() {
 		t.Trim(unneeded)
 		return
 	}
 	t.Trim(t.Excess(t.Budget().GroupLimit(maxTailBytes), unneeded))
-	old := min(unneeded, c.ages.old)
+	old := min(unneeded, r.old)
 	switch {
-	case !c.leading:
+	case !r.raft.leading:
 	case t.Budget().Exceeded():
-		old = min(old, c.peersMatch(false))
+		old = min(old, r.peersMatch(false))
 	default:
-		unneeded = min(unneeded, c.peersMatch(true))
+		unneeded = min(unneeded, r.peersMatch(true))
 	}
 	t.Trim(t.Excess(keepTailBytes, unneeded))
 	t.Trim(t.Excess(t.Budget().Share(), min(unneeded, old)))
+}
+
+// peersMatch returns the lowest match index of the reachable peers. With includeUnreachable it also counts
+// unreachable data replicas. Only a leader may call it.
+func (r *retention) peersMatch(includeUnreachable bool) uint64 {
+	match := r.log.last
+	r.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		if id != r.raft.replica && (includeUnreachable && !IsWitness(id) || r.members.reachable(id)) {
+			match = min(match, pr.Match)
+		}
+	})
+	return match
 }
 
 // TailBudget bounds the memory that all groups of a node use for entries that lagging peers may need.

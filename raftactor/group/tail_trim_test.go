@@ -20,10 +20,10 @@ func threeOn(t *testing.T, budgets ...*TailBudget) *cluster {
 		c.replicas[i].tails = budget
 		c.crash(c.replicas[i])
 	}
-	c.replica(1).core.Campaign()
+	c.replica(1).core.raft.campaign()
 	c.replica(1).run()
 	c.heal()
-	if c.replica(1).core.preparer == nil {
+	if c.replica(1).core.proposals.preparer == nil {
 		t.Fatalf("replica 1 does not lead:\n%s", c.describe())
 	}
 	return c
@@ -62,7 +62,7 @@ func (c *cluster) flow() {
 // rest lets time pass until the leader sleeps.
 func (c *cluster) rest() {
 	c.elapse(3 * quiesceTicks)
-	if c.replica(1).core.awake {
+	if c.replica(1).core.quiescence.awake {
 		c.t.Fatalf("the leader stays awake:\n%s", c.describe())
 	}
 }
@@ -76,7 +76,7 @@ func TestManyGroupsStayWithinTheBudgetOfTheirNode(t *testing.T) {
 	}
 	for _, c := range groups {
 		c.write(40, 1000)
-		if kept := c.replica(2).core.tail.Bytes(); kept < 39*1000 {
+		if kept := c.replica(2).core.log.tail.Bytes(); kept < 39*1000 {
 			t.Fatalf("a follower keeps %d bytes of young entries, want all", kept)
 		}
 		c.rest()
@@ -124,7 +124,7 @@ func TestNodeFarBeyondItsBudgetKeepsNoOldEntries(t *testing.T) {
 	c := threeOn(t, budget)
 	c.write(3, 100)
 	c.rest()
-	if kept := c.replica(1).core.tail.Bytes(); kept != 0 {
+	if kept := c.replica(1).core.log.tail.Bytes(); kept != 0 {
 		t.Fatalf("got %d bytes, want none", kept)
 	}
 }
@@ -134,13 +134,13 @@ func TestReachablePeerIsNotHeldToTheShare(t *testing.T) {
 	budget.Change(0, 3<<20)
 	c := threeOn(t, budget)
 	leader := c.replica(1)
-	has := leader.core.last
+	has := leader.core.log.last
 	c.deaf = 3
 	for range 2 * quiesceTicks { // as long as a copy may take, in which replica 3 acknowledges nothing
 		c.write(1, 10<<10)
 		leader.tick()
 	}
-	if got := leader.core.tail.PrevIndex(); got > has {
+	if got := leader.core.log.tail.PrevIndex(); got > has {
 		t.Fatalf("got entries from %d on, want all after %d, where the peer is", got+1, has)
 	}
 }
@@ -154,7 +154,7 @@ func TestNewLeaderHasTheLastEntriesOfASilentOne(t *testing.T) {
 		c.replica(2).tick()
 		c.replica(2).core.Step(&raftpb.Message{ // of a leader before it, and late
 			Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(3)), To: new(uint64(2)), Term: new(uint64(1)),
-			Commit: new(c.replica(2).core.applied),
+			Commit: new(c.replica(2).core.log.applied),
 		})
 	}
 	c.changeLink(c.replica(1), c.replica(2))
@@ -164,7 +164,7 @@ func TestNewLeaderHasTheLastEntriesOfASilentOne(t *testing.T) {
 		c.replica(3).tick()
 		c.flow()
 	}
-	if c.replica(2).core.preparer == nil || len(c.replica(3).fetches) > 0 {
+	if c.replica(2).core.proposals.preparer == nil || len(c.replica(3).fetches) > 0 {
 		t.Fatalf("want replica 2 to lead, and 3 to follow without a copy:\n%s", c.describe())
 	}
 }
@@ -176,7 +176,7 @@ func TestFollowerCopiesOnlyLoadedEntries(t *testing.T) {
 		if restarted {
 			c.crash(c.replica(2))
 		}
-		kept := &c.replica(2).core.tail
+		kept := &c.replica(2).core.log.tail
 		last := len(kept.All()) - 1
 		before := &kept.All()[last].Data[0]
 		c.rest()
@@ -189,7 +189,7 @@ func TestFollowerCopiesOnlyLoadedEntries(t *testing.T) {
 func TestOldEntryDoesNotHoldItsRequest(t *testing.T) {
 	c := threeOn(t)
 	c.write(1, 100)
-	kept := &c.replica(1).core.tail
+	kept := &c.replica(1).core.log.tail
 	last := len(kept.All()) - 1
 	want := string(kept.All()[last].Data)
 
@@ -225,7 +225,7 @@ func TestClusterIsSafeWithHardlyAnyTail(t *testing.T) {
 		c.heal()
 		c.verify()
 		for _, r := range c.replicas {
-			if got, want := r.tails.Used(), recount(&r.core.tail); got != want {
+			if got, want := r.tails.Used(), recount(&r.core.log.tail); got != want {
 				t.Fatalf("the budget of replica %d counts %d bytes, its tail has %d", r.id, got, want)
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -47,8 +46,6 @@ func (m *Membership) hasWitness() bool {
 		slices.ContainsFunc(m.Outgoing, IsWitness)
 }
 
-func (c *Core) isWitness() bool { return IsWitness(c.replica) }
-
 // tickWitness replaces raft's Tick, which would make the witness a candidate. A witness needs time only to
 // expire the lease of a silent leader, after which it may vote for a candidate.
 //
@@ -56,18 +53,15 @@ func (c *Core) isWitness() bool { return IsWitness(c.replica) }
 // leader. An ordinary follower would then campaign and get a heartbeat in response (stepVote). To the same
 // end the witness sends a PreVote to the leader alone, halfway through the lease.
 func (c *Core) tickWitness() {
-	c.tickDeferredVote()
-	if c.leader == raft.None {
+	c.election.tickDeferredVote()
+	if !c.raft.hasLeader() {
 		return
 	}
-	switch c.silence++; c.silence {
+	switch c.quiescence.silence++; c.quiescence.silence {
 	case electionTicks / 2:
-		c.effects().Send = append(c.effects().Send, &raftpb.Message{
-			Type: raftpb.MsgPreVote.Enum(), From: new(c.replica), To: new(c.leader), Term: new(c.term + 1),
-			Index: new(c.last), LogTerm: new(c.election.lastTerm),
-		})
+		c.election.sendPreVote(c.raft.leader)
 	case electionTicks:
-		c.silence = 0
+		c.quiescence.silence = 0
 		c.forgetLeader()
 	}
 }

@@ -3,7 +3,6 @@ package group
 import (
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
 )
 
@@ -46,20 +45,12 @@ func removesWitness(changes []MemberChange) bool {
 	})
 }
 
-// canVote reports whether a learner may be promoted: it has caught up and is not being removed. A witness
-// receives entries late, so it need not have the newest.
-func (c *Core) canVote(learner uint64) bool {
-	if c.isRemoved(learner) {
-		return false
-	}
+// canVote reports whether a learner has caught up, and so may be promoted. A witness receives entries late,
+// so it need not have the newest.
+func (r *reconfiguration) canVote(learner uint64) bool {
 	if !IsWitness(learner) {
-		return c.isr.has(learner)
+		return r.isr.has(learner)
 	}
-	can := false
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		if id == learner {
-			can = c.reachable(id) && pr.Match > 0 && pr.Match >= c.isr.old && pr.State == tracker.StateReplicate
-		}
-	})
-	return can
+	pr := r.raft.progressOf(learner)
+	return r.members.reachable(learner) && hasReached(&pr, r.isr.old) && pr.State == tracker.StateReplicate
 }

@@ -31,6 +31,13 @@ import (
 // While the data replicas are a quorum by themselves, a witness is not needed for commits and gets its
 // entries in batches: in the first turn after a tick, when many have accumulated, or when the group is idle.
 type witnessReplication struct {
+	raft      *raftNode
+	log       *replicaLog
+	members   *members
+	retention *retention
+	out       *outbox
+
+	active       bool   // this replica leads a group with witnesses; otherwise there are no peers and no queues
 	peers        []peer // the other data replicas
 	queues       []*witnessQueue
 	sentIndex    uint64 // the newest entry that a witness got in this term
@@ -69,31 +76,30 @@ const (
 	maxQueuedBytes   = keepTailBytes / 2
 )
 
-// ensureWitnessReplication returns c.witnesses, allocating it on first use. It returns nil on followers and
-// in groups without witnesses.
-func (c *Core) ensureWitnessReplication() *witnessReplication {
-	switch {
-	case !c.leading || !c.members.hasWitness():
-		c.witnesses = nil
-	case c.witnesses == nil:
-		// Not a new leader, so no follower is unheard.
-		c.witnesses = &witnessReplication{ticks: firstResponseTicks}
+// isNeeded reports whether this replica leads a group with witnesses, and starts or stops accordingly.
+func (w *witnessReplication) isNeeded() bool {
+	if needed := w.raft.leading && w.members.hasWitness(); needed != w.active {
+		w.restart(needed)
 	}
-	return c.witnesses
+	return w.active
 }
 
-// resetWitnessReplication is called when this replica becomes the leader. At first all eligible followers are
+// restart forgets all. No follower is unheard then, as is right unless the leader is new.
+func (w *witnessReplication) restart(active bool) {
+	w.active, w.peers, w.queues = active, nil, nil
+	w.sentIndex, w.sampledIndex, w.ticks, w.due = 0, 0, firstResponseTicks, false
+}
+
+// reset is called when a leadership begins or ends. At first all eligible followers are
 // required, or after each election a witness would briefly be ahead of them.
-func (c *Core) resetWitnessReplication() {
-	c.witnesses = nil
-	w := c.ensureWitnessReplication()
-	if w == nil {
+func (w *witnessReplication) reset() {
+	if w.restart(false); !w.isNeeded() {
 		return
 	}
 	w.ticks, w.due = 0, true // the leader is announced at once
-	for _, id := range WithoutWitnesses(c.members.all()) {
-		if id != c.replica {
-			w.peers = append(w.peers, peer{id: id, unheard: c.eligible(id)})
+	for _, id := range WithoutWitnesses(w.members.all()) {
+		if id != w.raft.replica {
+			w.peers = append(w.peers, peer{id: id, unheard: w.members.eligible(id)})
 		}
 	}
 }
@@ -114,23 +120,22 @@ func (w *witnessReplication) waits(id uint64) bool {
 	return at >= 0 && (w.peers[at].unheard || w.peers[at].keepingUp)
 }
 
-// updateDataFollower updates p from raft's progress, and reports whether the follower belongs in the ISR.
-func (c *Core) updateDataFollower(p *peer, pr *tracker.Progress) (inSync bool) {
-	need := c.hard.Commit
+// updateDataFollower takes over raft's progress of a follower, and reports whether it keeps up.
+// lagLimit is the index that a follower needs to pass the ISR's lag check.
+func (w *witnessReplication) updateDataFollower(id uint64, pr *tracker.Progress, lagLimit uint64) bool {
+	p, need := w.peer(id), w.log.hard.Commit
 	if p.keepingUp {
-		need = c.isr.old
+		need = lagLimit
 	}
-	p.unheard = p.unheard && c.eligible(p.id)
+	p.unheard = p.unheard && w.members.eligible(p.id)
 	p.stalled = p.stalled && pr.Match <= p.sampledMatch
-	has := pr.Match > 0 && pr.Match >= need && pr.State != tracker.StateSnapshot
-	p.keepingUp = has && !p.stalled && c.eligible(p.id)
-	return p.keepingUp && (c.isr.has(p.id) || pr.Match >= c.witnesses.sentIndex)
+	p.keepingUp = hasReached(pr, need) && !p.stalled && w.members.eligible(p.id)
+	return p.keepingUp
 }
 
-// tickWitnessReplication stops requiring followers that do not respond or make no progress.
-func (c *Core) tickWitnessReplication() {
-	w := c.witnesses
-	if w == nil {
+// tick stops requiring followers that do not respond or make no progress.
+func (w *witnessReplication) tick() {
+	if !w.active {
 		return
 	}
 	if w.ticks++; w.ticks == firstResponseTicks {
@@ -139,26 +144,26 @@ func (c *Core) tickWitnessReplication() {
 		}
 	}
 	if w.ticks%isrSampleTicks == 0 {
-		c.checkDataFollowers()
+		w.checkDataFollowers()
 	}
 }
 
 // sampleDataFollowers takes the sample that the next check for progress uses, isrSampleTicks from now. The
 // sample before it is void: it may be days old.
-func (c *Core) sampleDataFollowers() {
-	if w := c.witnesses; w != nil {
+func (w *witnessReplication) sampleDataFollowers() {
+	if w.active {
 		w.ticks, w.sampledIndex = isrSampleTicks, 0
-		c.checkDataFollowers()
+		w.checkDataFollowers()
 	}
 }
 
 // checkDataFollowers marks the followers that have made no progress since the last sample, and takes the
 // next.
-func (c *Core) checkDataFollowers() {
-	w, durable := c.witnesses, uint64(0)
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+func (w *witnessReplication) checkDataFollowers() {
+	durable := uint64(0)
+	w.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 		switch {
-		case id == c.replica:
+		case id == w.raft.replica:
 			durable = pr.Match
 		case !IsWitness(id):
 			p := w.peer(id)
@@ -169,13 +174,12 @@ func (c *Core) checkDataFollowers() {
 	w.sampledIndex = durable
 }
 
-// sendWitness handles a message from this leader to a witness. Appends are queued. A snapshot is sent at
+// send handles a message from this leader to a witness. Appends are queued. A snapshot is sent at
 // once: it is committed, so a replica that lacks part of it must not lead anyway, even if that replica is in
 // the ISR because the others formed a quorum without it. MsgTimeoutNow is dropped, since a witness cannot
 // lead.
-func (c *Core) sendWitness(m *raftpb.Message) {
-	w := c.ensureWitnessReplication()
-	if w == nil || m.GetType() == raftpb.MsgTimeoutNow {
+func (w *witnessReplication) send(m *raftpb.Message) {
+	if !w.isNeeded() || m.GetType() == raftpb.MsgTimeoutNow {
 		return // messages from before a leader stepped down may be lost
 	}
 	at := slices.IndexFunc(w.queues, func(u *witnessQueue) bool { return u.to == m.GetTo() })
@@ -186,7 +190,7 @@ func (c *Core) sendWitness(m *raftpb.Message) {
 	if m.GetType() == raftpb.MsgSnap {
 		*w.queues[at] = witnessQueue{to: m.GetTo()}
 		w.sentIndex = max(w.sentIndex, m.GetSnapshot().GetMetadata().GetIndex())
-		c.effects().Send = append(c.effects().Send, m)
+		w.out.send(m)
 		return
 	}
 	w.queues[at].add(m)
@@ -234,15 +238,14 @@ func (u *witnessQueue) take(index uint64) []*raftpb.Entry {
 	return taken
 }
 
-// flushWitnesses runs at the end of a turn. It sends witnesses the entries up to durableIndex, if a commit
+// flush runs at the end of a turn. It sends witnesses the entries up to durableIndex, if a commit
 // needs them or a batch is due.
-func (c *Core) flushWitnesses() {
-	w := c.witnesses
-	if !c.hasWitnessBacklog() {
+func (w *witnessReplication) flush() {
+	if !w.hasBacklog() {
 		return
 	}
-	needed := !c.members.quorum(func(id uint64) bool { return id == c.replica || w.waits(id) })
-	due, limit := w.due, c.durableIndex()
+	needed := !w.members.quorum(func(id uint64) bool { return id == w.raft.replica || w.waits(id) })
+	due, limit := w.due, w.durableIndex()
 	for _, u := range w.queues {
 		if !needed && !due && u.messages < maxQueuedAppends && u.bytes < maxQueuedBytes {
 			continue
@@ -250,32 +253,38 @@ func (c *Core) flushWitnesses() {
 		if !u.mustSend && (len(u.entries) == 0 || u.before >= limit) {
 			continue
 		}
-		m := &raftpb.Message{
-			Type: raftpb.MsgApp.Enum(), From: new(c.replica), To: new(u.to), Term: new(c.term),
-			Index: new(u.before), LogTerm: new(u.term), Commit: new(c.hard.Commit),
-		}
+		m := newMessage(raftpb.MsgApp, w.raft.replica, u.to, w.raft.term)
+		m.Index, m.LogTerm, m.Commit = new(u.before), new(u.term), new(w.log.hard.Commit)
 		m.Entries = u.take(limit)
-		c.attachAge(m)
+		w.retention.attachAge(m)
 		w.sentIndex = max(w.sentIndex, u.before)
-		c.effects().Send = append(c.effects().Send, m)
+		w.out.send(m)
 		w.due = false
 	}
 }
 
 // durableIndex returns the highest index that the leader and all required followers have fsynced.
-func (c *Core) durableIndex() uint64 {
-	limit := c.last
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		if id == c.replica || c.witnesses.waits(id) {
+func (w *witnessReplication) durableIndex() uint64 {
+	limit := w.log.last
+	w.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		if id == w.raft.replica || w.waits(id) {
 			limit = min(limit, pr.Match)
 		}
 	})
 	return limit
 }
 
-// hasWitnessBacklog reports whether anything is queued for a witness.
-func (c *Core) hasWitnessBacklog() bool {
-	return c.witnesses != nil && slices.ContainsFunc(c.witnesses.queues, func(u *witnessQueue) bool {
+// hasBacklog reports whether anything is queued for a witness.
+func (w *witnessReplication) hasBacklog() bool {
+	return slices.ContainsFunc(w.queues, func(u *witnessQueue) bool {
 		return u.mustSend || len(u.entries) > 0
 	})
+}
+
+// lastSent returns the end of the log without the entries that are queued for witnesses.
+func (w *witnessReplication) lastSent() uint64 {
+	if w.hasBacklog() {
+		return w.sentIndex
+	}
+	return w.log.last
 }

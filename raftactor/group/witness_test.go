@@ -80,7 +80,7 @@ func (c *cluster) checkWitnesses() {
 		if !IsWitness(w.id) {
 			continue
 		}
-		if w.core.leading || len(w.fetches) > 0 {
+		if w.core.raft.leading || len(w.fetches) > 0 {
 			c.t.Fatalf("witness %s leads, or fetches a state", name(w.id))
 		}
 		if n := len(w.disk.state.Entries); n > 0 {
@@ -89,19 +89,19 @@ func (c *cluster) checkWitnesses() {
 			}
 		}
 		for _, leader := range c.replicas {
-			if !leader.core.leading || !slices.Contains(leader.core.members.all(), w.id) {
+			if !leader.core.raft.leading || !slices.Contains(leader.core.members.all(), w.id) {
 				continue
 			}
-			known := w.disk.reaches(leader.core.term)
+			known := w.disk.reaches(leader.core.raft.term)
 			// While members change, others may commit without a replica in sync, and a state need not wait for it.
-			state := !c.fixed && known == w.disk.state.Checkpoint.Index && known <= leader.core.hard.Commit
+			state := !c.fixed && known == w.disk.state.Checkpoint.Index && known <= leader.core.log.hard.Commit
 			for _, id := range leader.core.isr.ids {
 				if IsWitness(id) {
 					c.t.Fatalf("witness %s counts as in sync", name(id))
 				}
-				if other := c.replica(id).disk.reaches(leader.core.term); other < known && !state {
+				if other := c.replica(id).disk.reaches(leader.core.raft.term); other < known && !state {
 					c.t.Fatalf("%s has entry %d of term %d, and %s, which is in sync, only %d:\n%s", name(w.id), known,
-						leader.core.term, name(id), other, c.describe())
+						leader.core.raft.term, name(id), other, c.describe())
 				}
 			}
 		}
@@ -128,7 +128,7 @@ func TestLeaderGoesOnWithoutReplicaThatStandsStill(t *testing.T) {
 	c.chaos = false
 	c.heal()
 	leader, other := c.replicas[0], c.replicas[1]
-	if !leader.core.leading {
+	if !leader.core.raft.leading {
 		leader, other = other, leader
 	}
 	leader.core.Propose([]Propose{{Request: "a", Token: c.expect("a")}})
@@ -205,9 +205,9 @@ func TestEitherReplicaInSyncMayLoseItsDisk(t *testing.T) {
 
 // bothInSync reports whether there is a leader that nobody has replaced, and it calls both replicas in sync.
 func (c *cluster) bothInSync() bool {
-	newest := slices.MaxFunc(c.replicas, func(a, b *replica) int { return cmp.Compare(a.core.term, b.core.term) })
+	newest := slices.MaxFunc(c.replicas, func(a, b *replica) int { return cmp.Compare(a.core.raft.term, b.core.raft.term) })
 	return slices.ContainsFunc(c.replicas, func(r *replica) bool {
-		return r.core.preparer != nil && r.core.term == newest.core.term && len(r.core.isr.ids) == 2
+		return r.core.proposals.preparer != nil && r.core.raft.term == newest.core.raft.term && len(r.core.isr.ids) == 2
 	})
 }
 
@@ -227,12 +227,12 @@ func (c *cluster) loseDisk(victim *replica) {
 	for _, r := range others {
 		for _, other := range c.replicas {
 			if r != other {
-				r.core.NodeChanged(other.node())
+				r.core.NodeChanged(NodeChanged{Node: other.node()})
 				r.run()
 			}
 		}
 	}
-	for ticks := 0; remaining.core.preparer == nil; ticks++ {
+	for ticks := 0; remaining.core.proposals.preparer == nil; ticks++ {
 		if ticks > 3*electionTicks {
 			c.t.Fatalf("no leader %d ticks after %s is gone:\n%s", ticks, name(victim.id), c.describe())
 		}
@@ -274,11 +274,11 @@ func TestWitnessForgetsWhoWantedItsVoteLongAgo(t *testing.T) {
 	c := newClusterOf(t, 1, ids, ids)
 	c.heal()
 	leader, other, witness := c.replicas[0], c.replicas[1], c.replicas[2]
-	if !leader.core.leading {
+	if !leader.core.raft.leading {
 		leader, other = other, leader
 	}
 	witness.core.Step(&raftpb.Message{
-		Type: raftpb.MsgPreVote.Enum(), From: &other.id, To: &witness.id, Term: new(witness.core.term + 1),
+		Type: raftpb.MsgPreVote.Enum(), From: &other.id, To: &witness.id, Term: new(witness.core.raft.term + 1),
 		Index: new(uint64(1)), LogTerm: new(uint64(1)),
 	})
 	witness.run()
@@ -288,7 +288,7 @@ func TestWitnessForgetsWhoWantedItsVoteLongAgo(t *testing.T) {
 	}
 	witness.outbox = nil
 	c.cut[pair(leader.node(), witness.node())] = true
-	witness.core.NodeChanged(leader.node())
+	witness.core.NodeChanged(NodeChanged{Node: leader.node()})
 	witness.run()
 	for _, m := range witness.outbox {
 		t.Errorf("got %s, want no word to who asked long ago", describeMessage(m))
