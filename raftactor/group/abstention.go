@@ -169,21 +169,14 @@ func (a *abstention) store(u *wal.Update) {
 	}
 }
 
-// showFloor adds an entry to the PreVotes and their responses, which raft ignores. It has the term and the
-// index of the floor, and a byte of data if the log may have been longer still, or two bytes if it ends with
-// a skip.
+// showFloor adds the floor to the PreVotes and their responses of this turn.
 func (a *abstention) showFloor() {
 	if !a.active || a.out.next == nil {
 		return
 	}
-	r := a.shownRemnant()
-	floor := wal.Entry{Term: r.floor.term, Index: r.floor.index, Data: make([]byte, r.flags&flagOpenEnded)}
-	if r.flags&(flagSkipped|flagOpenEnded) == flagSkipped {
-		floor.Data = make([]byte, 2)
-	}
 	for _, m := range a.out.next.Send {
 		if m.GetType() == raftpb.MsgPreVote || m.GetType() == raftpb.MsgPreVoteResp {
-			m.Entries = []*raftpb.Entry{raftEntry(floor)}
+			attachFloor(m, a.shownRemnant())
 		}
 	}
 }
@@ -194,12 +187,9 @@ func (a *abstention) shownRemnant() *remnant { return cmp.Or(a.log.remnant, forg
 // note records what the sender of m has shown.
 func (a *abstention) note(m *raftpb.Message, end logEnd, term uint64) {
 	log, before := shownLog{known: true, end: end, term: term}, a.shown[m.GetFrom()]
-	if m.GetType() == raftpb.MsgVote && before.end == end {
+	log.floor, log.openEnded, log.hasSkipped = floorOf(m)
+	if m.GetType() == raftpb.MsgVote && !hasFloor(m) && before.end == end {
 		log.hasSkipped = before.hasSkipped // Only its PreVote has shown that.
-	}
-	for _, floor := range m.GetEntries() {
-		flagBytes := len(floor.GetData())
-		log.floor, log.openEnded, log.hasSkipped = endAt(floor), flagBytes == 1, flagBytes == 2
 	}
 	if term != before.term || end.newerThan(before.end) && end.newerThan(a.log.end()) {
 		a.stalled, a.isLacking = 0, false

@@ -13,21 +13,6 @@ type Commit struct {
 	Old         uint64 // the leader's entries up to this index are old; see retention
 }
 
-// Flags in the Vote field of a response, which raft does not use. Older versions set none and ignore them.
-// Since each acknowledgement has them, a leader also notices a peer that has gone back to an older version.
-const (
-	// flagTakesCommits says that the sender understands Commit, and needs no heartbeats while it is healthy.
-	flagTakesCommits = 1 << iota
-	// flagWakesLeader marks the message of wakeLeader, which acknowledges nothing new.
-	flagWakesLeader
-	// flagAwaitsAppend marks the response to a heartbeat of a follower that has had no append from its leader
-	// since it started. A late acknowledgement of its previous process may have ended the leader's probe.
-	flagAwaitsAppend
-)
-
-// takesCommits is shared by all acknowledgements, and never changes.
-var takesCommits = new(uint64(flagTakesCommits))
-
 // commitNotifier tells the followers of a new commit index. Raft sends each of them an empty MsgApp, which
 // the follower acknowledges: half of all messages of a group. A follower that keeps up gets a Commit instead.
 //
@@ -81,12 +66,6 @@ func (k *commitNotifier) noteResponse(m *raftpb.Message) {
 	case kind == raftpb.MsgAppResp, kind == raftpb.MsgHeartbeatResp:
 		k.dropTaker(m.GetFrom())
 	}
-}
-
-// isPlainAcknowledgement reports whether m is what a healthy follower of this version sends.
-func isPlainAcknowledgement(m *raftpb.Message) bool {
-	return m.GetType() == raftpb.MsgAppResp && !m.GetReject() &&
-		m.GetVote()&(flagTakesCommits|flagWakesLeader) == flagTakesCommits
 }
 
 // dropTaker has empty appends sent to a follower until it acknowledges one.
@@ -180,20 +159,7 @@ func (c *Core) followCommit() {
 		!c.raft.hasLeader() {
 		return
 	}
-	beat := &localMessage{kind: raftpb.MsgHeartbeat, from: c.raft.leader, term: c.raft.term, commit: index}
-	beat.Type, beat.From, beat.Term, beat.Commit = &beat.kind, &beat.from, &beat.term, &beat.commit
-	beat.Context = noResponse
-	c.raft.step(&beat.Message)
+	c.raft.step(localHeartbeat(c.raft.leader, c.raft.term, index))
 	c.drainReady()
 	c.quiescence.heardLeader()
 }
-
-// localMessage is a message together with what its fields point to, in one allocation.
-type localMessage struct {
-	raftpb.Message
-	kind               raftpb.MessageType
-	from, term, commit uint64
-}
-
-// noResponse is the context of a heartbeat whose response is dropped. Heartbeats of peers have no context.
-var noResponse = []byte{0}

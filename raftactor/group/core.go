@@ -74,6 +74,9 @@ type CoreConfig struct {
 // Raft communicates with storage by messages (raft.Config.AsyncStorageWrites), so several appends and applies
 // may be in progress.
 //
+// The state belongs to the parts. Core calls them in order, and is the only one that processes raft's Ready,
+// since that can change every part. So a step that needs the present role in its middle is a method of Core.
+//
 // Role, as far as proposals are concerned:
 //
 //	state      leading  preparer  proposals      left when
@@ -256,7 +259,7 @@ func (c *Core) noteSender(m *raftpb.Message) {
 		c.quiescence.heardLeader()
 		c.retention.followAge(m)
 	case c.raft.leading:
-		if m.GetType() == raftpb.MsgHeartbeatResp && m.GetVote()&flagAwaitsAppend != 0 {
+		if m.GetType() == raftpb.MsgHeartbeatResp && flagsOf(m)&flagAwaitsAppend != 0 {
 			c.commitNotifier.probe(m.GetFrom())
 		}
 		c.commitNotifier.noteResponse(m)
@@ -272,17 +275,4 @@ func (c *Core) Unreachable(replica uint64) {
 		c.quiescence.wake()
 	}
 	c.commitNotifier.probe(replica)
-}
-
-// fromPeer reports whether a peer may send messages of type t. Proposals and leadership transfer requests are
-// local calls and are not forwarded. MsgSnapStatus is a local message in etcd raft, but here a follower sends
-// it to the leader when its snapshot transfer has failed.
-func fromPeer(t raftpb.MessageType) bool {
-	switch t {
-	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
-		raftpb.MsgPreVoteResp, raftpb.MsgHeartbeat, raftpb.MsgHeartbeatResp, raftpb.MsgSnap,
-		raftpb.MsgSnapStatus, raftpb.MsgTimeoutNow, msgOffer:
-		return true
-	}
-	return false
 }

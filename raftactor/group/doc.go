@@ -73,37 +73,42 @@
 // that it has anyway. It gets a single Tick for the rest, 5 ticks after the group has become idle. Likewise
 // a quiescent replica learns only in its next turn that a small entry is applied; see mayApplySilently.
 //
-// # Files
+// # Parts and files
 //
-//	core.go, ready.go               the state machine and its handling of raft's Ready
-//	restart.go                      bootstrap of a group, and restart from the WAL
+// Core is made of parts that own its state; its declaration lists them from the lowest to the highest.
+//
+//	core.go, ready.go               Core: its entry points, and its handling of raft's Ready
+//	raft_node.go, log.go            raftNode: etcd raft and the role; replicaLog: appends and applies
+//	members.go, effects.go          members: who is reachable, and fit to lead; outbox: the Effects
+//	raft_messages.go                what Raft's messages mean here beyond etcd raft
+//	restart.go, caught_up.go        bootstrap of a group, restart from the WAL; caughtUp
+//	election.go                     election: how a leader is elected, and which replica campaigns when
 //	propose.go, backpressure.go     proposals, and the limit on uncommitted ones
-//	quiescence.go, clock.go         when a replica gets ticks
-//	commits.go                      how followers learn the commit index
-//	election.go, role.go            which replica campaigns when; role changes
-//	abstention.go                   a salvaged replica does not vote as if it remembered
+//	quiescence.go, clock.go         quiescence: when a replica gets ticks
+//	commits.go                      commitNotifier: how followers learn the commit index
+//	abstention.go                   abstention: a salvaged replica does not vote as if it remembered
 //	remnant.go, holes.go            salvaged replicas complete each other's logs
-//	leadership_transfer.go          leadership transfer, also for controlled shutdown
-//	successor.go                    the choice of the next leader, evenly across groups
+//	leadership_transfer.go          transfer of the leadership, also for controlled shutdown
+//	successor.go                    the choice of its target, evenly across groups
 //	health.go                       leaders on unhealthy nodes transfer their leadership, or are voted out
-//	isr.go, min_isr.go              ISR shrinking and expansion; min.insync.replicas
+//	isr.go, min_isr.go              isr: its shrinking and expansion; min.insync.replicas
 //	offline_replicas.go             replicas that have failed on a node that is still up
-//	membership.go                   the target membership, and how changes are proposed and made durable
+//	membership.go                   reconfiguration: how changes are proposed and made durable
 //	membership_step.go              the steps from the current membership to the target
 //	membership_voter_change.go      when the voters may change without risk to the quorum
 //	membership_removal.go           no vote for a replica that a log entry removes
 //	membership_election.go          elections among replicas that disagree on the membership
-//	snapshot_transfer.go            snapshot transfer to a follower that is too far behind
+//	snapshot_transfer.go            snapshotTransfer, to a follower that is too far behind
 //	snapshot_fetch.go               the actor's part of a snapshot transfer
 //	recopy.go                       a damaged replica gives up its leadership, and is copied again
-//	low_disk.go                     followers that have no disk space for entries
+//	low_disk.go                     lowDisk: followers that have no disk space for entries
 //	recovery_plan.go                quorum loss: lossless or unclean recovery, and from which replicas
 //	recovery_salvage.go             which losses of salvaged replicas a new group may pass over
 //	recovery_replica_state.go       what each replica reports for that decision
 //	recovery_adopt_log.go           how the new group adopts the log of the old one
 //	recovery_force_new_cluster.go   forcing a single-voter metadata quorum
-//	witness*.go                     voters without data
-//	tail_trim.go, internal/logtail  the log in memory, and how much of it is kept for lagging peers
+//	witness*.go                     voters without data, and witnessReplication
+//	tail_trim.go, internal/logtail  retention: how much of the log stays in memory for lagging peers
 //
 // # Durability
 //

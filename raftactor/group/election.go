@@ -8,6 +8,22 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
+// How a leader is elected:
+//
+//  1. A follower gives up its leader: at once when the leader's node or replica is reported as failed
+//     (replicaChanged), or else after raft's election timeout. Only a replica that is awake has a timeout.
+//  2. Each turn ends with maybeCampaign. A voter without a leader waits by its rank, and then has raft send
+//     PreVotes, which change no term.
+//  3. A voter grants a request (stepVote) if it has no leader either, and the candidate's log is at least as
+//     new as its own (Raft paper, section 5.4.1). A salvaged voter demands more; see abstention.go.
+//  4. With a quorum of PreVotes, raft raises the term and requests votes. Each voter has one vote in a term,
+//     which leaves it only when the WAL has it (storageAppend, deliver). So a term has at most one leader.
+//  5. With a quorum of votes the replica leads (noteRole), and raft appends an empty entry. Once that is
+//     applied, so is all that earlier leaders have committed. The applier returns the Preparer (Applied), and
+//     the leader announces that it is ready for proposals.
+//
+// A leadership transfer begins at step 4, by the old leader's MsgTimeoutNow (stepTimeoutNow).
+
 // election decides which replica campaigns, and when. It pre-empts raft's randomized election timeout, which
 // would take a second or two. Raft still decides who wins (PreVote, then Vote), so nothing here affects
 // safety.

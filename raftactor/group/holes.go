@@ -19,6 +19,11 @@ import (
 // or remnants. By the invariant, the result is the beginning of some leader's log, and a newer one than
 // before, so elections stay safe.
 //
+//	A has 1-5 and 8-10                    B has 1-7 and 9-10
+//	sends a PreVote: log 5, floor 10  ─►  does not grant it, and offers 6-7
+//	appends 6-7, and its own 8-10
+//	sends a PreVote: log 10           ─►  grants it, since its own log cannot have been longer
+//
 // Nothing else may fill a hole. If A put an empty batch in the place of its lost entry 6, under the same
 // term, no leader would notice that B has the original, and the replicas would differ for ever.
 //
@@ -28,12 +33,8 @@ import (
 // logs ended. It appends an entry that passes over all that may be lost, and one that reports the loss, in a
 // term that the voters have left out.
 
-const (
-	// msgOffer has the fields of a MsgApp. Proposals are never forwarded, and release 0.3.0 drops them.
-	msgOffer = raftpb.MsgProp
-	// stallTicks is how long no log must have grown until the remaining holes count as lasting.
-	stallTicks = 3 * electionTicks
-)
+// stallTicks is how long no log must have grown until the remaining holes count as lasting.
+const stallTicks = 3 * electionTicks
 
 // Skip returns the data of an entry in a term, after which the machine gives out nothing again that
 // lost entries have given out. entries are those between the checkpoint with machine and the new one.
@@ -86,7 +87,7 @@ func (s Stall) Describe(name string) string {
 
 // maybeOffer answers a PreVote if the candidate or this replica is salvaged.
 func (a *abstention) maybeOffer(m *raftpb.Message) {
-	if a.log.remnant == nil && len(m.GetEntries()) == 0 || a.raft.hasLeader() || a.raft.isWitness() {
+	if a.log.remnant == nil && !hasFloor(m) || a.raft.hasLeader() || a.raft.isWitness() {
 		return
 	}
 	var known []detachedEntry

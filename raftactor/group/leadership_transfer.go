@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 )
 
 // transfer is the state of a leadership transfer from this replica (Raft thesis, section 3.10).
@@ -121,6 +120,3 @@ func (t *transfer) release() (waiting []Propose) {
 	}
 	return waiting
 }
-
-// isTransfer reports whether a request for votes comes from a replica that was asked to take over.
-func isTransfer(m *raftpb.Message) bool { return len(m.GetContext()) > 0 }

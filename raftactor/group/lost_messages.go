@@ -16,6 +16,9 @@ import (
 //	Loaded, a HostEvent       Check                                        the unit is rebuilt
 //	Events, Want              the host or the owner, in the Status         they use the Status, or send again
 //	Awake                     the host, in the Clock                       it starts its ticker
+//
+// A HostEvent cannot merely wake a group that then reads the present state. A quiescent group has no tick at
+// which it would notice that it was not woken, and a link that has gone down and up again leaves no trace.
 
 // HostEvent is a message that the host sends only once.
 type HostEvent interface{ isHostEvent() }

@@ -52,18 +52,6 @@ func (e *election) sendPreVote(to uint64) {
 	e.out.send(m)
 }
 
-// attachCommit adds the index and term of the last committed entry to a vote response. It adds nothing while
-// appends are pending, because they may replace the entry at that index.
-func (l *replicaLog) attachCommit(m *raftpb.Message) {
-	if !carriesCommit(m) || l.appends.len() > 0 {
-		return
-	}
-	index := l.hard.Commit
-	if term, err := l.tail.Term(index); err == nil {
-		m.Commit, m.LogTerm = &index, &term
-	}
-}
-
 // learnCommitted adopts the commit index in a vote response. Logs that share an entry are identical up to it
 // (Raft paper, section 5.3), so any replica may report the commit. Raft accepts a commit index only from a
 // leader, so the sender is briefly presented as one. That aborts a running campaign, and is therefore done
@@ -73,7 +61,7 @@ func (c *Core) learnCommitted(m *raftpb.Message) {
 		return
 	}
 	c.drainReady()
-	if !c.raft.hasLeader() && c.log.commitsChange(logEnd{m.GetLogTerm(), m.GetCommit()}) {
+	if !c.raft.hasLeader() && c.log.commitsChange(committedIn(m)) {
 		c.raft.step(&raftpb.Message{
 			Type: raftpb.MsgHeartbeat.Enum(), From: m.From, To: m.To, Term: new(c.raft.term), Commit: m.Commit,
 		})
@@ -89,16 +77,4 @@ func (l *replicaLog) commitsChange(entry logEnd) bool {
 	news, err := l.tail.Entries(l.hard.Commit+1, entry.index+1, math.MaxUint64)
 	return err == nil && endAt(news[len(news)-1]) == entry &&
 		slices.ContainsFunc(news, func(e *raftpb.Entry) bool { return e.GetType() != raftpb.EntryNormal })
-}
-
-// carriesCommit reports whether m is a vote response that carries the commit index: any rejection, and any
-// PreVote response of a witness.
-func carriesCommit(m *raftpb.Message) bool {
-	switch m.GetType() {
-	case raftpb.MsgPreVoteResp:
-		return m.GetReject() || IsWitness(m.GetFrom())
-	case raftpb.MsgVoteResp:
-		return m.GetReject()
-	}
-	return false
 }

@@ -50,11 +50,3 @@ func (l offlineReplicas) accept(m *raftpb.Message) bool {
 	delete(l, m.GetFrom())
 	return true
 }
-
-func fromLeader(t raftpb.MessageType) bool {
-	switch t {
-	case raftpb.MsgApp, raftpb.MsgHeartbeat, raftpb.MsgSnap, raftpb.MsgTimeoutNow:
-		return true
-	}
-	return false
-}

@@ -187,11 +187,10 @@ func (q *quiescence) askLeader() {
 // newer term, the leader steps down. A follower stays quiescent, because it would otherwise time out on its
 // quiescent leader.
 func (q *quiescence) wakeLeader(replica uint64) {
-	q.out.send(&raftpb.Message{
-		Type: raftpb.MsgAppResp.Enum(), From: new(q.raft.replica), To: &replica,
-		Term: new(q.raft.BasicStatus().GetTerm()), Index: new(min(q.log.applied, q.log.tail.Last())),
-		Vote: new(uint64(flagTakesCommits | flagWakesLeader)),
-	})
+	m := newMessage(raftpb.MsgAppResp, q.raft.replica, replica, q.raft.BasicStatus().GetTerm())
+	m.Index = new(min(q.log.applied, q.log.tail.Last()))
+	setFlags(m, flagTakesCommits|flagWakesLeader)
+	q.out.send(m)
 }
 
 // hasIdleWork reports whether work is left that the next turn would do if the group stayed busy.

@@ -68,7 +68,3 @@ func (n *raftNode) progressOf(replica uint64) (found tracker.Progress) {
 // ignore drops raft's error for a message. Raft reports messages that it could not use (a vote when it is not
 // promotable, a response of a former member), and treats them as lost.
 func ignore(error) {}
-
-func newMessage(kind raftpb.MessageType, from, to, term uint64) *raftpb.Message {
-	return &raftpb.Message{Type: &kind, From: &from, To: &to, Term: &term}
-}

@@ -120,10 +120,10 @@ func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 // send queues a Raft message for a peer, or keeps it if it is an empty append or an append for a witness.
 func (c *Core) send(m *raftpb.Message) {
 	switch kind := m.GetType(); {
-	case kind == raftpb.MsgHeartbeatResp && len(m.GetContext()) > 0: // to the heartbeat of followCommit
+	case answersLocalHeartbeat(m):
 		return
 	case kind == raftpb.MsgHeartbeatResp && !c.caughtUp.announced && c.caughtUp.term < m.GetTerm():
-		m.Vote = new(uint64(flagAwaitsAppend))
+		setFlags(m, flagAwaitsAppend)
 	case IsWitness(m.GetTo()) && fromLeader(kind) && kind != raftpb.MsgHeartbeat:
 		c.witnesses.send(m)
 		return
@@ -156,7 +156,7 @@ func (c *Core) deliver(responses []*raftpb.Message) {
 	for _, r := range responses {
 		if r.GetTo() != c.replica {
 			if r.GetType() == raftpb.MsgAppResp {
-				r.Vote = takesCommits
+				r.Vote = takesCommits // setFlags would allocate
 			}
 			c.log.attachCommit(r)
 			c.out.send(r)

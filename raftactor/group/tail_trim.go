@@ -32,10 +32,10 @@ import (
 
 // retention trims the tail by the table above. It never trims an entry that is not applied.
 //
-// To tell young entries from old ones, a leader samples its applied index in its first turn after
-// ageTicks, and an entry is old at the second sample, or when the group has been idle for idleWorkTicks. The
-// followers learn what is old from appends and from Commit. One that misses the last of these keeps its young
-// entries until the next. Heartbeats count as samples too, for leaders of an older version.
+// A leader samples its applied index in its first turn after ageTicks, and an entry is old at the second
+// sample, or when the group has been idle for idleWorkTicks. The followers learn what is old from appends and
+// from Commit. One that misses the last of these keeps its young entries until the next. Heartbeats count as
+// samples too, for leaders of an older version.
 type retention struct {
 	raft    *raftNode
 	log     *replicaLog
@@ -95,19 +95,11 @@ func (r *retention) noteActivity(now uint64) {
 	}
 }
 
-// attachAge puts ages.old into the Vote field of a MsgApp, which raft does not use.
-func (r *retention) attachAge(m *raftpb.Message) {
-	if r.sent == nil || *r.sent != r.old {
-		r.sent = new(r.old)
-	}
-	m.Vote = r.sent
-}
-
 // followAge lets the entries of a follower age by a message of its leader.
 func (r *retention) followAge(m *raftpb.Message) {
 	switch m.GetType() {
 	case raftpb.MsgApp:
-		r.ageTo(m.GetVote())
+		r.ageTo(ageOf(m))
 	case raftpb.MsgHeartbeat:
 		r.age(m.GetCommit())
 	}

@@ -76,16 +76,3 @@ func (c *Core) installWitnessSnapshot(meta *raftpb.SnapshotMetadata) {
 		Index: meta.GetIndex(), Term: meta.GetTerm(), ConfState: conf, Machine: witnessCheckpoint,
 	})
 }
-
-// withoutData returns entries without their data, except for membership changes, which every voter has to
-// know.
-func withoutData(entries []*raftpb.Entry) []*raftpb.Entry {
-	kept := make([]*raftpb.Entry, len(entries))
-	for i, e := range entries {
-		kept[i] = e
-		if e.GetType() == raftpb.EntryNormal && len(e.GetData()) > 0 {
-			kept[i] = &raftpb.Entry{Term: e.Term, Index: e.Index, Type: e.Type}
-		}
-	}
-	return kept
-}
