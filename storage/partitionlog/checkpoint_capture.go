@@ -38,69 +38,37 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	if err := l.usable(); err != nil {
 		return nil, err
 	}
-	if s := l.last(); s.rewriteIndex.Load() && s.index.Load() != nil {
+	if s := l.local.last(); s.rewriteIndex.Load() && s.index.Load() != nil {
 		// A reader has rebuilt the index of the active segment; as it is in memory, the files may have it
 		// too.
-		if err := l.load(); err != nil {
+		if err := l.local.load(l.View()); err != nil {
 			return nil, l.files.fail(err)
 		}
 	}
 	l.captures++
-	l.recentBytes /= 2
-	c := &capture{files: l.files, number: l.captures, producers: l.producers.Clone(), remote: l.remote}
+	l.local.shard.recentBytes /= 2
+	c := &capture{files: l.files, number: l.captures, producers: l.producers.table.Clone(), remote: l.remote}
 	c.state = state{
-		start: l.start, end: l.end, first: l.segments[0].base, active: l.active,
-		producersEnd: l.producersEnd, epochs: l.epochs, shared: l.captureShared(),
+		start: l.start, end: l.end, first: l.local.segments[0].base, active: l.local.active.indexBuilder,
+		producersEnd: l.producers.end, epochs: l.epochs, shared: l.local.captureShared(),
 	}
-	c.inline = l.inlinesProducers()
-	l.countIndex(len(l.active.offsets) + len(l.active.times) + len(l.active.aborted))
+	c.inline = l.local.shard.inlinesProducers(c.producers.Len())
+	l.local.shard.countIndex(l.local.active.bytes())
 	if l.remote != nil {
 		c.state.remote, c.state.remoteStart = l.remote.number, l.remote.start
 		c.state.evictTo = l.eviction.allowed
 	}
 	if l.Behind() {
-		c.state.open = l.open
+		c.state.open = l.producers.open
 	}
 	c.state.active.indexes = indexes{}
-	c.active = l.captureSegment(l.last())
-	l.forgetSynced()
-	for _, s := range l.unsynced {
-		c.segments = append(c.segments, l.captureSegment(s))
+	c.active = l.local.captureSegment(l.local.last(), l.config.indexLag)
+	l.local.forgetSynced()
+	for _, s := range l.local.unsynced {
+		c.segments = append(c.segments, l.local.captureSegment(s, l.config.indexLag))
 	}
-	l.captureManifest(c)
+	l.local.captureManifest(c)
 	return c.flush, nil
-}
-
-func (l *Log) captureManifest(c *capture) {
-	c.wanted = l.files.manifestWanted.Load()
-	if c.wanted != l.files.manifestWritten.Load() {
-		c.manifest = l.manifest()
-	}
-}
-
-// forgetSynced drops the closed segments that need nothing more and takes up those whose index files a
-// reader found damaged.
-func (l *Log) forgetSynced() {
-	l.unsynced = slices.DeleteFunc(slices.Clone(l.unsynced), func(s *Segment) bool {
-		info := s.info.Load()
-		return info != nil && s.synced(info) && !s.rewriteIndex.Load() && !s.longer.Load()
-	})
-	for _, s := range l.segments {
-		if s.rewriteIndex.Load() && !slices.Contains(l.unsynced, s) {
-			l.unsynced = append(l.unsynced, s)
-		}
-	}
-}
-
-// manifest returns the manifest of the closed segments. The State describes those with shared ranges.
-func (l *Log) manifest() []manifestEntry {
-	entries := make([]manifestEntry, 0, len(l.segments))
-	for i, s := range l.segments[:len(l.segments)-1] {
-		if info := s.info.Load(); info.known && len(s.sharedRanges()) == 0 {
-			entries = append(entries, manifestEntry{base: s.base, end: l.segments[i+1].base, sealedInfo: *info})
-		}
-	}
-	return entries
 }
 
 // flush makes the captured state durable. The order does not matter: nothing refers to any of it before the
@@ -283,24 +251,22 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if err != nil || !l.files.acknowledge(checkpoint) {
 		return err
 	}
-	l.checkpointed = max(l.checkpointed, s.immutableBelow())
-	l.sortable = max(l.sortable, s.end)
-	l.noteErasable(&s)
-	l.maybeAskSorter()
-	if err := l.dropStaleFuture(&s); err != nil {
+	l.local.noteCheckpoint(&s)
+	l.local.maybeAskSorter(l.config.Compact)
+	if err := l.futureLog.dropStale(&s, l.files); err != nil {
 		return l.files.fail(err)
 	}
-	for len(l.retired) > 0 && l.retired[0].base < s.first {
-		if err := l.retired[0].remove(); err != nil {
+	for len(l.local.retired) > 0 && l.local.retired[0].base < s.first {
+		if err := l.local.retired[0].remove(); err != nil {
 			return l.files.fail(err)
 		}
-		l.retired = l.retired[1:]
+		l.local.retired = l.local.retired[1:]
 		l.publish()
 	}
-	if len(l.retired) == 0 {
-		l.retired = nil
+	if len(l.local.retired) == 0 {
+		l.local.retired = nil
 	}
-	if err := l.removeSnapshots(&s); err != nil {
+	if err := l.files.removeSnapshots(&s); err != nil {
 		return l.files.fail(err)
 	}
 	if err := l.files.removeRemotesBelow(s.remote); err != nil {
@@ -312,45 +278,24 @@ func (l *Log) Checkpointed(checkpoint State) error {
 		}
 		l.epochsWritten = s.epochs
 	}
-	if s.end == l.end {
-		l.releaseIdle()
+	if s.end == l.end && l.local.releaseIdle() {
+		l.publish()
 	}
 	return nil
 }
 
 // removeSnapshots removes the producer snapshots that are older than the state's.
-func (l *Log) removeSnapshots(s *state) error {
+func (f *files) removeSnapshots(s *state) error {
 	keep := s.snapshotOffset
 	if keep == noOffset {
 		keep = s.producersEnd // a later state may have one from there on, also below the end of the log
 	}
-	for _, offset := range l.files.takeSnapshotsBelow(keep) {
-		err := l.files.fs.Remove(l.files.path(fileName(offset, suffixSnapshot)))
+	for _, offset := range f.takeSnapshotsBelow(keep) {
+		err := f.fs.Remove(f.path(fileName(offset, suffixSnapshot)))
 		if err != nil && !vfs.IsNotExist(err) {
 			return err
 		}
-		l.files.named.Add(1)
+		f.named.Add(1)
 	}
 	return nil
-}
-
-// releaseIdle frees what an idle log does not need: the index entries that the files have by now, the
-// positions of recent batches and the file descriptors.
-func (l *Log) releaseIdle() {
-	l.forgetSynced()
-	s := l.last()
-	if n := len(l.unsynced); n > 1 || n == 1 && l.unsynced[0] != s {
-		return
-	}
-	if s.rewriteIndex.Load() || s.logDurable.Load() < l.active.size {
-		return
-	}
-	l.unsynced = nil
-	if l.loaded && s.indexDurable(l.active.current) {
-		l.active.indexes, l.loaded = indexes{}, false
-		l.countIndex(0)
-	}
-	l.tail, l.buffers = nil, nil
-	s.closeFile()
-	l.publish()
 }

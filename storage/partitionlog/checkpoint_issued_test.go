@@ -27,12 +27,12 @@ func TestALateNoticeIsNotBelieved(t *testing.T) {
 	if !full {
 		t.Fatal("the log was not copied anew")
 	}
-	active, want := l.checkpointed, contents(t, l.View())
+	active, want := l.local.checkpointed, contents(t, l.View())
 	l, err = l.PromoteFuture(late)
 	must(t, err)
 	must(t, l.Checkpointed(late))
-	if l.checkpointed != active {
-		t.Errorf("got checkpointed up to %d, want %d as before the late notice", l.checkpointed, active)
+	if l.local.checkpointed != active {
+		t.Errorf("got checkpointed up to %d, want %d as before the late notice", l.local.checkpointed, active)
 	}
 	for i := range 30 {
 		keyed(t, l, batch.Options{}, fmt.Sprint("k", i%3), "new", "clock", "new")
@@ -58,11 +58,11 @@ func TestNoticesCountInTheOrderOfTheirCaptures(t *testing.T) {
 		must(t, l.Checkpointed(states[i]))
 		s, err := decodeState(states[i])
 		must(t, err)
-		if l.checkpointed < s.active.base {
-			t.Errorf("after notice %d: got checkpointed up to %d, want %d at least", i, l.checkpointed, s.active.base)
+		if l.local.checkpointed < s.active.base {
+			t.Errorf("after notice %d: got checkpointed up to %d, want %d at least", i, l.local.checkpointed, s.active.base)
 		}
 	}
-	if got := l.View().Segments(); l.checkpointed != l.last().base || len(l.files.issued.states) > maxIssued {
-		t.Errorf("got checkpointed up to %d with %d segments", l.checkpointed, got)
+	if got := l.View().Segments(); l.local.checkpointed != l.local.last().base || len(l.files.issued.states) > maxIssued {
+		t.Errorf("got checkpointed up to %d with %d segments", l.local.checkpointed, got)
 	}
 }

@@ -40,7 +40,7 @@ func TestLateNoticeLeavesTheSnapshotOfProducersThatAreBehind(t *testing.T) {
 	must(t, fs.SyncDir(testDir))
 
 	opened := openLog(t, fs.DurableClone(), smallConfig(), second, Boot)
-	if got := opened.producers.Len(); got != 1 || !opened.Behind() {
+	if got := opened.producers.table.Len(); got != 1 || !opened.Behind() {
 		t.Errorf("got %d producers, behind: %t, want the first of three", got, opened.Behind())
 	}
 }
@@ -81,7 +81,7 @@ func TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed(t *testing.T) {
 	if _, err := late(); !errors.Is(err, ErrClosed) {
 		t.Errorf("late flush: got %v, want %v", err, ErrClosed)
 	}
-	if got := openLog(t, fs, config, state, Rebuild).producers.Len(); got != 1 {
+	if got := openLog(t, fs, config, state, Rebuild).producers.table.Len(); got != 1 {
 		t.Errorf("got %d producers, want 1", got)
 	}
 }
@@ -111,7 +111,7 @@ func TestIndexesThatAKilledProcessMadeGetDurableNames(t *testing.T) {
 	must(t, l.Append(more))
 	checkpoint(t, l)
 	for _, suffix := range []string{suffixIndex, suffixTime} {
-		if _, err := disk.DurableClone().Stat(l.last().name(suffix)); err != nil {
+		if _, err := disk.DurableClone().Stat(l.local.last().name(suffix)); err != nil {
 			t.Errorf("after a power loss: %v", err)
 		}
 	}
@@ -130,8 +130,8 @@ func TestFlushHearsOfAWriteThatWasLostWhileAReaderOpenedTheFile(t *testing.T) {
 	}), smallConfig(), nil, Boot)
 	must(t, l.Append([]batch.Batch{batchOf(0, 1, 10)}))
 	checkpoint(t, l)
-	must(t, l.load())
-	s, at, b := l.last(), l.active.size, batchOf(1, 1, 10)
+	must(t, l.local.load(l.View()))
+	s, at, b := l.local.last(), l.local.active.size, batchOf(1, 1, 10)
 	l.take(b, false)
 	h, err := s.acquireForAppend()
 	must(t, err)

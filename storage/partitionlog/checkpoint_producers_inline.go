@@ -14,24 +14,6 @@ import (
 //	id, epoch, coordinator epoch, timestamp, first offset of the transaction, updated, number of batches
 //	for each batch: last offset - updated, last offset - base offset, timestamp - that of the producer,
 //	                last sequence - that of the batch before
-//
-// That takes about 50 bytes for a producer. The head of each WAL file repeats all States, so the logs of a
-// node share inlineProducers, within the two limits for one log.
-const (
-	inlineProducers    = 128 << 10
-	minInlineProducers = 16
-	maxInlineProducers = 256
-)
-
-// inlinesProducers reports whether the producer table is small enough for the State.
-func (l *Log) inlinesProducers() bool {
-	s := l.config.shared
-	if s == nil {
-		return false
-	}
-	share := inlineProducers / max(1, int(s.open.Load()))
-	return l.producers.Len() <= min(max(share, minInlineProducers), maxInlineProducers)
-}
 
 // sorted returns the producers by ascending id.
 func (t *Producers) sorted() []*producer {

@@ -18,7 +18,7 @@ import (
 // segment is closed; after a restart the headers of the last batches give them again (span.catchUp). The
 // index of aborted transactions lacks nothing.
 //
-// While a segment has shared ranges, checkpoints leave its index files to the sorter (Log.indexLags), because
+// While a segment has shared ranges, checkpoints leave its index files to the sorter (indexLags), because
 // the index of the shared log gives the missing entries without a read of the batches.
 
 // segmentCapture is a segment that may have to be synced, up to its size at that moment.
@@ -32,46 +32,6 @@ type segmentCapture struct {
 	index   indexes // if loaded, with
 	mark    indexMark
 	lag     SegmentPosition // see Config.indexLag
-}
-
-func (l *Log) captureSegment(s *Segment) segmentCapture {
-	ranges := s.sharedRanges()
-	one := segmentCapture{segment: s, lazy: len(ranges) > 0}
-	if a := &l.active; s == l.last() {
-		one.size, one.inFile = a.size, ranges.fileBytes(a.size)
-		one.loaded, one.index, one.mark, one.lag = l.loaded, a.indexes, a.current, l.config.indexLag
-		return one
-	}
-	info := s.info.Load()
-	one.size, one.inFile, one.sealed = info.size, ranges.fileBytes(info.size), true
-	if x := s.index.Load(); x != nil && x.covers(info.mark) {
-		one.index, one.mark, one.loaded = x.indexes, info.mark, true
-	}
-	return one
-}
-
-// The sorter writes the index files of a segment with shared ranges when they lack lazyEntries entries, or
-// when the segment is closed and has at least lazySegmentBytes, or an index that is too large to stay in
-// memory. The other segments are scanned if a later process needs their index.
-const (
-	lazyEntries      = 1024
-	lazySegmentBytes = 16 << 20
-)
-
-// indexLags reports whether the sorter should write the index files of a segment.
-func (l *Log) indexLags(s *Segment) bool {
-	c := l.captureSegment(s)
-	lacking := c.mark.offsetEntries - s.durableIndex().offsetEntries
-	return c.lazy && c.loaded && !s.indexDurable(c.mark) &&
-		(lacking >= lazyEntries || c.sealed && (c.size >= lazySegmentBytes || l.isLargeToPin(c.mark)))
-}
-
-// isLargeToPin reports whether the indexes of closed segments would pass the limit for those of the active
-// ones if all logs had as many of that size as stay unsorted.
-func (l *Log) isLargeToPin(mark indexMark) bool {
-	offsets, times, _ := mark.bytes()
-	s := l.config.shared
-	return s != nil && int64(offsets+times)*manyRanges*s.open.Load() > s.indexLimit
 }
 
 // synced reports whether all of a closed segment is durable.

@@ -53,7 +53,7 @@ func TestIndexFilesMayBeBehind(t *testing.T) {
 		state = checkpoint(t, l)
 		s, err := decodeState(state)
 		must(t, err)
-		if s.active.current.offsetEntries < l.active.current.offsetEntries {
+		if s.active.current.offsetEntries < l.local.active.current.offsetEntries {
 			behind++
 		}
 		again := openLog(t, fs.DurableClone(), c, state, Boot)
@@ -70,7 +70,7 @@ func TestIndexFilesMayBeBehind(t *testing.T) {
 			}
 		}
 		appendTo(t, again, i+1, i+2, i+3)
-		if got := again.active.current.offsetEntries; got <= s.active.current.offsetEntries {
+		if got := again.local.active.current.offsetEntries; got <= s.active.current.offsetEntries {
 			t.Fatalf("%d batches: got %d index entries after more, want more than %d", i+1, got,
 				s.active.current.offsetEntries)
 		}
@@ -86,7 +86,7 @@ func TestIndexFilesMayBeBehind(t *testing.T) {
 
 // indexOf returns the index of the active segment as readers get it.
 func indexOf(t *testing.T, l *Log) indexes {
-	active := l.View().span(len(l.segments) - 1)
+	active := l.View().span(len(l.local.segments) - 1)
 	x, err := active.indexes()
 	must(t, err)
 	return x

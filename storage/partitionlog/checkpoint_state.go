@@ -29,7 +29,7 @@ import (
 //	snapshot offset + 1     varint   of the producer snapshot, 0: no producers
 //	number of epochs        varint
 //	  epoch, start          varint, varint   each as the difference from the one before
-//	end of the producers    varint   from version 2 on, see Log.producersEnd; in version 1 it is the end
+//	end of the producers    varint   from version 2 on, see producerTracker; in version 1 it is the end
 //	aborted entries, CRC    varint, uint32   of its .txnindex; from version 3 on, as what follows
 //	open transactions       varint   number of those at the end, if the producers are behind it; else 0
 //	  producer id, first    varint, varint   in the order of the first offsets, each the difference from the

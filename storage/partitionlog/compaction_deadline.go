@@ -38,23 +38,18 @@ func (l *Log) AgeDirty(now, limit int64) error {
 	if err := l.usable(); err != nil || !l.config.Compact || len(l.View().Remote().Segments) > 0 {
 		return err
 	}
-	d, oldest := &l.deadline, l.active.firstTimestamp
+	d, v, oldest, firstDirty := &l.deadline, l.View(), l.local.active.firstTimestamp, l.local.firstDirty()
 	// Appends close the segments of a busy log, by their own timestamps.
 	closes := d.seenEnd == l.end && oldest >= 0 && now-oldest > l.config.MaxCompactionLagMs
 	first := d.period == 0
 	d.seenEnd, d.period = l.end, limit
-	switch {
-	case limit == 0:
-		d.overdue, d.purgeAt = false, 0
-	case first:
-		l.resumeDeadline(now)
-	case d.end <= l.firstDirty():
-		d.end, d.endTime, d.due, d.overdue = l.end, now, d.endTime+d.period, false
-	case now >= d.due:
-		if !d.overdue {
-			d.end, d.endTime, d.overdue, d.partialAt = l.end, now, true, now+d.period
+	if first && limit != 0 {
+		if sp := v.span(v.find(firstDirty)); !sp.active {
+			oldest = sp.recorded().maxTimestamp
 		}
-		d.due, closes = now+d.period, true
+		d.resume(now, oldest, firstDirty > l.local.segments[0].base)
+	} else if d.advance(now, firstDirty) {
+		closes = true
 	}
 	if !closes {
 		return nil
@@ -62,58 +57,69 @@ func (l *Log) AgeDirty(now, limit int64) error {
 	return l.closeActive()
 }
 
-// resumeDeadline estimates the deadline of the previous process, so that restarts do not postpone it.
-func (l *Log) resumeDeadline(now int64) {
-	d, v, oldest := &l.deadline, l.View(), l.active.firstTimestamp
-	if sp := v.span(v.find(l.firstDirty())); !sp.active {
-		oldest = sp.recorded().maxTimestamp
-	}
-	d.end, d.endTime = l.end, now
+// resume estimates the deadline of the previous process from the time of the oldest dirty records, so that
+// restarts do not postpone it. compacted says that the log has a part that is not dirty.
+func (d *compactionDeadline) resume(now, oldest int64, compacted bool) {
+	d.end, d.endTime = d.seenEnd, now
 	d.due = min(now+d.period, max(now+startGraceMs, min(oldest, now)+d.period))
-	if l.firstDirty() > l.segments[0].base {
+	if compacted {
 		d.purgeAt = now + d.period/2 // This also comes on a node that restarts once in each period.
 	}
 }
 
+// advance moves the deadline on, and reports whether it has passed, so that the active segment must close.
+func (d *compactionDeadline) advance(now int64, firstDirty protocol.Offset) (passed bool) {
+	switch {
+	case d.period == 0:
+		d.overdue, d.purgeAt = false, 0
+	case d.end <= firstDirty:
+		d.end, d.endTime, d.due, d.overdue = d.seenEnd, now, d.endTime+d.period, false
+	case now >= d.due:
+		if !d.overdue {
+			d.end, d.endTime, d.overdue, d.partialAt = d.seenEnd, now, true, now+d.period
+		}
+		d.due, passed = now+d.period, true
+	}
+	return passed
+}
+
 // closeActive begins a new segment, unless the active one is empty or a replay decides where it ends.
 func (l *Log) closeActive() error {
-	if l.active.size == 0 || !l.replay.over(l) {
+	if l.local.active.size == 0 || !l.local.replay.over(l.end, l.local.active.size) {
 		return nil
 	}
-	err := l.load()
+	err := l.local.load(l.View())
 	if err != nil {
 		return err
 	}
-	if err = l.roll(); err != nil {
+	if err = l.local.roll(l.end); err != nil {
 		return l.files.fail(err)
 	}
-	l.retire()
+	l.local.retire(l.start)
 	l.publish()
 	return nil
 }
 
-// compactionOverdue reports whether dirty records have reached their deadline.
-func (l *Log) compactionOverdue() bool { return l.deadline.overdue && l.firstDirty() < l.deadline.end }
+// isOverdue reports whether dirty records have reached their deadline.
+func (d *compactionDeadline) isOverdue(dirty dirtyRange) bool { return d.overdue && dirty.from < d.end }
 
 // overdueBelow returns the offset up to which the log must be cleanable before the deadline asks for a pass.
-func (l *Log) overdueBelow(now int64) protocol.Offset {
+func (d *compactionDeadline) overdueBelow(now int64, dirty dirtyRange) protocol.Offset {
 	switch {
-	case !l.compactionOverdue():
+	case !d.isOverdue(dirty):
 		return math.MaxInt64
-	case now >= l.deadline.partialAt:
-		return l.firstDirty() + 1
+	case now >= d.partialAt:
+		return dirty.from + 1
 	}
-	return l.deadline.end
+	return d.end
 }
 
 // purgeDue reports whether the log needs a pass for its tombstones alone.
-func (l *Log) purgeDue(now int64) bool {
-	d := &l.deadline
-	if l.compactionOverdue() && now < d.partialAt { // The pass for the dirty records comes soon.
+func (d *compactionDeadline) purgeDue(now int64, dirty dirtyRange) bool {
+	if d.isOverdue(dirty) && now < d.partialAt { // The pass for the dirty records comes soon.
 		return false
 	}
-	return d.purgeAt > 0 && now >= d.purgeAt && l.firstDirty() > l.segments[0].base &&
-		l.cleanable(now, l.checkpointed) >= l.firstDirty()
+	return d.purgeAt > 0 && now >= d.purgeAt && dirty.from > dirty.base && dirty.to >= dirty.from
 }
 
 // notePass is called after a pass. One that was interrupted has not seen all tombstones.

@@ -90,8 +90,8 @@ func TestSegmentsThatTheDeadlineClosesAreJoined(t *testing.T) {
 		keyed(t, l, batch.Options{}, fmt.Sprint(i), "value")
 		cleanAt(t, l, i*500, 1000)
 	}
-	if got := contents(t, l.View()); len(l.segments) > 10 || len(got) != 200 {
-		t.Errorf("got %d records in %d segments", len(got), len(l.segments))
+	if got := contents(t, l.View()); len(l.local.segments) > 10 || len(got) != 200 {
+		t.Errorf("got %d records in %d segments", len(got), len(l.local.segments))
 	}
 }
 
@@ -104,7 +104,7 @@ func TestCompactionPassesOverDamageBelowTheLogStart(t *testing.T) {
 		}
 		must(t, l.AdvanceStart(2))
 		closeSegment(t, l)
-		must(t, fs.FlipBit(l.segments[0].Name(), position, 0))
+		must(t, fs.FlipBit(l.local.segments[0].Name(), position, 0))
 		compactAll(t, l, 100, 1<<20)
 		wantContents(t, l.View(), "3 c=x", "4 a=x")
 	}

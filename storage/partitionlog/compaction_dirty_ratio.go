@@ -28,12 +28,13 @@ type DirtyStats struct {
 // called from any goroutine.
 func (l *Log) DirtyStats(now int64) DirtyStats {
 	l.mu.Lock()
+	dirty := l.local.dirtyRange(now, l.config.MinCompactionLagMs)
 	w := dirtyScan{
-		config: l.config, view: l.View(), from: l.firstDirty(), now: now,
-		interrupted: l.files.reached().pass.end > l.firstDirty(),
-		overdue:     l.overdueBelow(now), purge: l.purgeDue(now),
+		config: l.config, view: l.View(), from: dirty.from, now: now,
+		interrupted: l.files.reached().pass.end > dirty.from,
+		overdue:     l.deadline.overdueBelow(now, dirty), purge: l.deadline.purgeDue(now, dirty),
 	}
-	to, closed := l.cleanable(now, l.checkpointed), l.cleanable(now, l.last().base)
+	to, closed := dirty.to, l.local.cleanable(now, l.config.MinCompactionLagMs, l.local.last().base)
 	l.mu.Unlock()
 	d := w.dirtyStats(to)
 	d.Held = !d.Due && closed > to && w.dirtyStats(closed).Due
@@ -47,7 +48,7 @@ type dirtyScan struct {
 	from        protocol.Offset // first dirty
 	now         int64
 	interrupted bool
-	overdue     protocol.Offset // see Log.overdueBelow
+	overdue     protocol.Offset // see compactionDeadline.overdueBelow
 	purge       bool
 }
 
@@ -81,28 +82,6 @@ func (w *dirtyScan) dirtyStats(to protocol.Offset) (d DirtyStats) {
 		}
 	}
 	return d
-}
-
-// firstDirty returns the offset up to which all keys have been looked at.
-func (l *Log) firstDirty() protocol.Offset {
-	return max(l.files.reached().compacted, l.segments[0].base)
-}
-
-// cleanable returns the base offset of the first segment that must not be compacted. That is the segment at
-// most, usually the one that was active at the last checkpoint, or an earlier segment with a record younger
-// than min.compaction.lag.ms.
-func (l *Log) cleanable(now int64, most protocol.Offset) protocol.Offset {
-	for _, s := range l.segments {
-		info := s.info.Load()
-		if s.base >= most || info == nil {
-			return s.base
-		}
-		young := !info.known || now-info.maxTimestamp < l.config.MinCompactionLagMs
-		if l.config.MinCompactionLagMs > 0 && young {
-			return s.base
-		}
-	}
-	return most
 }
 
 // firstTimestamp returns the largest timestamp of the segment's first batch that has one.

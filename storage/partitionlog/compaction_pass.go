@@ -57,15 +57,17 @@ func (c *Compaction) selectRange() error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	c.view, c.config, c.producers = l.View(), l.config, l.producers.Clone()
-	c.from, c.to = l.firstDirty(), l.cleanable(c.now, l.checkpointed)
-	c.to = min(c.producers.firstOpen(c.to), max(c.from, l.compactionLimit(c.now)))
-	c.purging, c.tombstones, c.hole = c.from == c.to && l.purgeDue(c.now), false, l.segments[0].erased.Load()
-	c.probing = l.compactionOverdue() || l.purgeDue(c.now)
-	if l.producersEnd < l.end || c.from >= c.to && !c.purging {
+	c.view, c.config, c.producers = l.View(), l.config, l.producers.table.Clone()
+	dirty := l.local.dirtyRange(c.now, l.config.MinCompactionLagMs)
+	purgeDue := l.deadline.purgeDue(c.now, dirty)
+	c.from, c.to = dirty.from, min(dirty.to, c.producers.open.stable(0, dirty.to))
+	c.to = min(c.to, max(c.from, l.limits.at(c.now)))
+	c.purging, c.tombstones, c.hole = c.from == c.to && purgeDue, false, l.local.segments[0].erased.Load()
+	c.probing = l.deadline.isOverdue(dirty) || purgeDue
+	if l.Behind() || c.from >= c.to && !c.purging {
 		return ErrNothingToCompact
 	}
-	c.spans, l.passEnd = c.spans[:0], max(l.passEnd, c.to)
+	c.spans, l.limits.passEnd = c.spans[:0], max(l.limits.passEnd, c.to)
 	for i := range c.view.segments {
 		sp := c.view.span(i)
 		if sp.active || sp.base >= c.to {
@@ -74,14 +76,6 @@ func (c *Compaction) selectRange() error {
 		c.spans = append(c.spans, sp)
 	}
 	return nil
-}
-
-// firstOpen returns the first offset of the oldest open transaction, or the given offset if there is none.
-func (t *Producers) firstOpen(none protocol.Offset) protocol.Offset {
-	if len(t.open) == 0 {
-		return none
-	}
-	return min(none, t.open[0].first)
 }
 
 // announce decides how much of the log the pass covers, and records its start in chronik-compaction. That

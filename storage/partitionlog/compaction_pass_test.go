@@ -188,8 +188,8 @@ func TestACompactionThatIsAlwaysKilledEnds(t *testing.T) {
 			}
 			got := l.files.reached()
 			got.pass.limit = 0 // one that was set before is taken back by passes that nothing interrupts
-			if got.pass != (pass{}) || got.compacted != l.checkpointed {
-				t.Errorf("got %+v on record, want all compacted up to %d", got, l.checkpointed)
+			if got.pass != (pass{}) || got.compacted != l.local.checkpointed {
+				t.Errorf("got %+v on record, want all compacted up to %d", got, l.local.checkpointed)
 			}
 		})
 	}
@@ -231,7 +231,7 @@ func TestAnInterruptedPassIsDue(t *testing.T) {
 	if d := l.DirtyStats(1000); d.Due || d.Bytes == 0 {
 		t.Fatalf("mostly clean: got %+v", d)
 	}
-	p.pass = pass{end: l.checkpointed}
+	p.pass = pass{end: l.local.checkpointed}
 	l.files.noteReached(p)
 	if d := l.DirtyStats(1000); !d.Due {
 		t.Errorf("interrupted: got %+v", d)

@@ -62,8 +62,7 @@ func (f *files) markPurged(below protocol.Offset) error {
 
 // notePurged durably records that the sender of a snapshot transfer has purged its log below offset. The rest
 // of chronik-compaction is kept, since a compaction may be running.
-func (l *Log) notePurged(offset protocol.Offset) error {
-	f := l.files
+func (f *files) notePurged(offset protocol.Offset) error {
 	if offset <= f.purge.purged() {
 		return nil
 	}

@@ -22,14 +22,13 @@ const (
 )
 
 // noteReceived durably records the end of a snapshot transfer, before the log takes any of its records.
-func (l *Log) noteReceived(h *header) error {
-	f := l.files
-	if !l.config.Compact || h.end <= max(l.end, protocol.Offset(f.received.Load())) {
+func (f *files) noteReceived(end protocol.Offset) error {
+	if end <= protocol.Offset(f.received.Load()) {
 		return nil
 	}
 	err := f.rewriteProgress() // Without that file, chronik-purged would say that everything may be purged.
 	if err == nil {
-		err = f.writeReceived(h.end)
+		err = f.writeReceived(end)
 	}
 	if err != nil {
 		return f.fail(err)

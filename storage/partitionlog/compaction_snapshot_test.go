@@ -50,7 +50,7 @@ func (w *shop) copy() error {
 		}
 	}
 	w.seen["copied"]++
-	if !bytes.Equal(encodeSnapshot(w.log.producers), encodeSnapshot(to.log.producers)) {
+	if !bytes.Equal(encodeSnapshot(w.log.producers.table), encodeSnapshot(to.log.producers.table)) {
 		return errors.New("the producers of the copy differ")
 	}
 	return errors.Join(to.look(), to.check())

@@ -2,6 +2,7 @@ package partitionlog
 
 import (
 	"math"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -19,8 +20,9 @@ type CompactionState struct {
 }
 
 // CompactionState may be called from any goroutine, and waits while compaction records its progress.
-func (l *Log) CompactionState() CompactionState {
-	f := l.files
+func (l *Log) CompactionState() CompactionState { return l.files.compactionState() }
+
+func (f *files) compactionState() CompactionState {
 	f.noting.Lock()
 	defer f.noting.Unlock()
 	state := CompactionState{Compacted: f.reached().compacted, Purged: f.purge.purged()}
@@ -29,6 +31,15 @@ func (l *Log) CompactionState() CompactionState {
 		state.Mapped = max(state.Mapped, f.noted.compacted, f.noted.pass.end)
 	}
 	return state
+}
+
+// compactionLimits are the offsets that others keep compaction from passing.
+//
+// Invariant: no pass of this process has used a key from passEnd on.
+type compactionLimits struct {
+	lease   atomic.Pointer[leasedLimit]            // see LimitCompaction
+	hold    atomic.Pointer[func() protocol.Offset] // see HoldCompaction
+	passEnd protocol.Offset                        // guarded by the lock of the log
 }
 
 // leasedLimit is an offset that compaction does not pass until a time, in milliseconds since the epoch.
@@ -40,14 +51,17 @@ type leasedLimit struct {
 // LimitCompaction keeps compaction below the present last stable offset until a time (milliseconds since the
 // epoch), so that no later record replaces an earlier one while a backup reads the log. It replaces the
 // previous limit, so a time in the past ends it. Any goroutine may call it.
-func (l *Log) LimitCompaction(until int64) { l.limit.Store(&leasedLimit{l.View().LastStable(), until}) }
+func (l *Log) LimitCompaction(until int64) {
+	l.limits.lease.Store(&leasedLimit{l.View().LastStable(), until})
+}
 
-func (l *Log) compactionLimit(now int64) protocol.Offset {
+// at returns the lowest limit at a time.
+func (c *compactionLimits) at(now int64) protocol.Offset {
 	held := protocol.Offset(math.MaxInt64)
-	if hold := l.hold.Load(); hold != nil {
+	if hold := c.hold.Load(); hold != nil {
 		held = (*hold)()
 	}
-	if limit := l.limit.Load(); limit != nil && now < limit.until {
+	if limit := c.lease.Load(); limit != nil && now < limit.until {
 		return min(limit.offset, held)
 	}
 	return held

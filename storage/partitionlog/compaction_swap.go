@@ -132,9 +132,7 @@ func (l *Log) swap(
 	if err := l.usable(); err != nil {
 		return nil, 0, err
 	}
-	first := slices.Index(l.segments, old[0])
-	after := first + len(old)
-	if first < 0 || after >= len(l.segments) || !slices.Equal(l.segments[first:after], old) {
+	if !l.local.holdsClosed(old) {
 		return nil, 0, ErrOffsetOutOfRange
 	}
 	for _, s := range old {
@@ -154,14 +152,7 @@ func (l *Log) swap(
 		if err := l.files.renameCleaned(fresh.base); err != nil {
 			return l.files.fail(err)
 		}
-		l.sealed += fresh.info.Load().size
-		for _, s := range old {
-			l.sealed -= s.info.Load().size
-		}
-		l.segments = slices.Concat(l.segments[:first], []*Segment{fresh}, l.segments[after:])
-		l.unsynced = slices.DeleteFunc(slices.Clone(l.unsynced), func(s *Segment) bool {
-			return slices.Contains(old, s)
-		})
+		l.local.replace(old, fresh)
 		l.publish()
 		return nil
 	})
@@ -173,7 +164,7 @@ func (l *Log) swap(
 		s.dropIndex()
 		s.index.Store(nil)
 	}
-	return l.manifest(), l.files.manifestWanted.Add(1), nil
+	return l.local.manifest(), l.files.manifestWanted.Add(1), nil
 }
 
 // settle removes the old segments, ends the swap and records the end of the new one. After an error the

@@ -56,8 +56,8 @@ func keyed(t testing.TB, l *Log, o batch.Options, pairs ...string) {
 func closeSegment(t testing.TB, l *Log) {
 	t.Helper()
 	l.mu.Lock()
-	must(t, l.load())
-	must(t, l.roll())
+	must(t, l.local.load(l.View()))
+	must(t, l.local.roll(l.end))
 	l.mu.Unlock()
 	checkpoint(t, l)
 }

@@ -262,9 +262,9 @@ func TestDoesWithoutAccelerators(t *testing.T) {
 	if _, err := l.View().segments[0].readOnlySpan(l.View()).summary(); err != nil || reads > 0 {
 		t.Errorf("got %v and %d reads of segments, want the summaries from the manifest", err, reads)
 	}
-	before := l.active.current
+	before := l.local.active.current
 	appendTo(t, l, 2000)
-	if reads > 1 || l.active.current.offsetEntries < before.offsetEntries { // the files may lack what the end has
+	if reads > 1 || l.local.active.current.offsetEntries < before.offsetEntries { // the files may lack what the end has
 		t.Errorf("got %d reads of segments by an append, want the index from its file", reads)
 	}
 }

@@ -109,7 +109,7 @@ func TestIdlePartitionsCostLittle(t *testing.T) {
 		states = append(states, checkpoint(t, l))
 		if l.config.Handles.OpenFiles() > 2 {
 			// The closed segments of this log may stay open; the idle active one may not.
-			for _, s := range l.segments[:len(l.segments)-1] {
+			for _, s := range l.local.segments[:len(l.local.segments)-1] {
 				s.closeFile()
 			}
 		}
@@ -145,10 +145,10 @@ func TestIdleLogRestsAndAwakes(t *testing.T) {
 	c := Config{IndexIntervalBytes: 100, TopicID: testTopic, indexLag: 1}
 	l := openLog(t, fs, c, nil, Boot)
 	appendTo(t, l, 1, 2, 3, 4, 5)
-	entries := l.active.current
+	entries := l.local.active.current
 	checkpoint(t, l)
-	if l.loaded || l.tail != nil || l.config.Handles.OpenFiles() != 0 {
-		t.Errorf("an idle log holds %v, %v, %d open files", l.loaded, l.tail, l.config.Handles.OpenFiles())
+	if l.local.active.loaded || l.local.active.tail != nil || l.config.Handles.OpenFiles() != 0 {
+		t.Errorf("an idle log holds %v, %v, %d open files", l.local.active.loaded, l.local.active.tail, l.config.Handles.OpenFiles())
 	}
 	if batches, err := readAll(l.View(), 0, 1); err != nil || len(batches) != 5 {
 		t.Errorf("read while idle: got %d batches, %v", len(batches), err)
@@ -157,8 +157,8 @@ func TestIdleLogRestsAndAwakes(t *testing.T) {
 		t.Errorf("available while idle: got %d of %d", available, l.View().Size())
 	}
 	appendTo(t, l, 6, 7)
-	if l.active.current.offsetEntries <= entries.offsetEntries {
-		t.Errorf("got %+v after %+v", l.active.current, entries)
+	if l.local.active.current.offsetEntries <= entries.offsetEntries {
+		t.Errorf("got %+v after %+v", l.local.active.current, entries)
 	}
 	state := checkpoint(t, l)
 	if batches, err := readAll(openLog(t, fs, c, state, Boot).View(), 0, 1); err != nil || len(batches) != 7 {
@@ -263,7 +263,7 @@ func TestEveryFlushMakesItsNamesDurable(t *testing.T) {
 		state, err := flush()
 		must(t, err)
 		back := openLog(t, fs.DurableClone(), Config{TopicID: testTopic}, state, Boot)
-		if back.View().End() != l.View().End() || back.producers.find(1).lastSequence() != i {
+		if back.View().End() != l.View().End() || back.producers.table.find(1).lastSequence() != i {
 			t.Errorf("flush %d: got end %d", i, back.View().End())
 		}
 	}

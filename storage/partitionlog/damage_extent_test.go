@@ -67,13 +67,13 @@ func TestDamageInARunningLogCostsOnlyItsBatches(t *testing.T) {
 	for _, segmentBytes := range []int64{2000, 1 << 20} { // a closed segment, and the active one
 		for position := range int64(450) {
 			c := newExtentCase(t, segmentBytes)
-			must(t, c.mem.FlipBit(c.log.segments[0].Name(), position, 1))
+			must(t, c.mem.FlipBit(c.log.local.segments[0].Name(), position, 1))
 			c.wantLost(fmt.Sprint("a bit at ", position), position, position+1, position%2 == 0)
 		}
 		for _, backwards := range []bool{false, true} {
 			c := newExtentCase(t, segmentBytes)
 			c.unreadable = func(op vfs.Op) bool {
-				return op.Name == c.log.segments[0].Name() && op.Offset < 1024 && op.Offset+int64(op.Length) > 512
+				return op.Name == c.log.local.segments[0].Name() && op.Offset < 1024 && op.Offset+int64(op.Length) > 512
 			}
 			c.wantLost("a bad sector", 512, 1024, backwards)
 
@@ -85,7 +85,7 @@ func TestDamageInARunningLogCostsOnlyItsBatches(t *testing.T) {
 			c.wantLost("a cut", 700, first.size, backwards)
 
 			c = newExtentCase(t, segmentBytes)
-			c.log.segments[0].closeFile()
+			c.log.local.segments[0].closeFile()
 			must(t, c.mem.Remove(first.Name()))
 			c.wantLost("a removal", 0, first.size, backwards)
 		}

@@ -56,12 +56,12 @@ func (s *Shared) BeginRepair(d *Damage) (*Repair, error) {
 	compaction := l.CompactionState()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if d.segment.longer.Load() || !d.inFile && d.Next > l.sortable {
+	if d.segment.longer.Load() || !d.inFile && d.Next > l.local.sortable {
 		return nil, ErrNeedsCheckpoint
 	}
 	r := &Repair{
 		damage: d, log: l, extent: sharedRange{base: d.Base, next: d.Next, from: d.from, to: d.to},
-		start: max(d.Base, l.start), sortable: l.sortable, diverged: d.segment.diverged,
+		start: max(d.Base, l.start), sortable: l.local.sortable, diverged: d.segment.diverged,
 		spool: spool{files: l.files}, base: d.Base, next: d.Base, written: d.from, padded: d.Base,
 	}
 	if l.config.Compact || compaction.Mapped > d.Base {

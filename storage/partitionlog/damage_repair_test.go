@@ -24,8 +24,8 @@ func TestARepairTakesOnlyTheSameBatches(t *testing.T) {
 	l := openLog(t, fs, Config{TopicID: testTopic}, nil, Boot)
 	must(t, l.Append([]batch.Batch{first, second}))
 	state := checkpoint(t, l)
-	must(t, fs.FlipBit(l.last().Name(), 90, 3))
-	must(t, fs.FlipBit(l.last().Name(), int64(len(first))+90, 3))
+	must(t, fs.FlipBit(l.local.last().Name(), 90, 3))
+	must(t, fs.FlipBit(l.local.last().Name(), int64(len(first))+90, 3))
 	shared := NewShared(sharedlog.New(fs, "wal", nil))
 	v := openLog(t, fs, shared.Attach(Config{TopicID: testTopic}, 1), state, Boot).View()
 	flipped := slices.Clone(second)
@@ -134,7 +134,7 @@ func wantUnserved(t *testing.T, l *Log, want ...protocol.Offset) {
 func TestLostSegmentFilesArePatched(t *testing.T) {
 	f := newFixture(t)
 	peer := openLog(t, f.fs.DurableClone(), smallConfig(), f.state, Boot)
-	for _, s := range peer.segments {
+	for _, s := range peer.local.segments {
 		for variant := range 4 {
 			fs := f.fs.DurableClone()
 			data, err := vfs.ReadFile(fs, s.Name(), 1<<20)
@@ -172,7 +172,7 @@ func TestDamageBesideALostTransactionIndexFailsOnlyCommittedReads(t *testing.T) 
 	must(t, peer.Append([]batch.Batch{batch.Build(o, batch.Marker(false, 0, 1))}))
 	state := checkpoint(t, peer)
 	fs = fs.DurableClone()
-	must(t, errors.Join(fs.FlipBit(peer.last().Name(), 65, 1), fs.Remove(peer.last().name(suffixTxn))))
+	must(t, errors.Join(fs.FlipBit(peer.local.last().Name(), 65, 1), fs.Remove(peer.local.last().name(suffixTxn))))
 	l := openReporting(t, fs, c, state)
 	appendTo(t, l, 1)
 	state = checkpoint(t, l)
@@ -192,7 +192,7 @@ func TestALargeLostFileIsPatchedAndIndexed(t *testing.T) {
 	for _, start := range []protocol.Offset{0, 30} {
 		c := Config{TopicID: testTopic}
 		peer, fs, state := evenLog(t, c, 90, 100<<10)
-		must(t, errors.Join(fs.Remove(peer.last().Name()), fs.Remove(peer.last().name(suffixIndex))))
+		must(t, errors.Join(fs.Remove(peer.local.last().Name()), fs.Remove(peer.local.last().name(suffixIndex))))
 		l := openReporting(t, fs, c, state)
 		must(t, errors.Join(l.AdvanceStart(start), peer.AdvanceStart(start), patch(l.files.shared, replicaSource(peer))))
 		state = checkpoint(t, l)
@@ -210,7 +210,7 @@ func TestARemovedFileThatIsStillOpenIsCreatedAgain(t *testing.T) {
 	peer, fs, state := evenLog(t, smallConfig(), 4, 40)
 	l := openReporting(t, fs, smallConfig(), state)
 	appendTo(t, l, 1)
-	must(t, errors.Join(fs.FlipBit(l.last().Name(), 70, 1), fs.Remove(l.last().Name())))
+	must(t, errors.Join(fs.FlipBit(l.local.last().Name(), 70, 1), fs.Remove(l.local.last().Name())))
 	wantUnserved(t, l, 0)
 	must(t, patch(l.files.shared, replicaSource(peer)))
 	appendTo(t, l, 1)
@@ -225,7 +225,7 @@ func TestThreeDamagedReplicasRepairEachOther(t *testing.T) {
 		for _, offsets := range [][]int64{{0, 1, 2, 3, 4}, {2, 3, 4, 5, 7}, {0, 1, 5, 6, 7}} {
 			fs := disk.DurableClone()
 			for _, offset := range offsets {
-				at, name := offset*intact.View().Size()/8, intact.last().Name()
+				at, name := offset*intact.View().Size()/8, intact.local.last().Name()
 				must(t, errors.Join(fs.FlipBit(name, at+18, 1), fs.FlipBit(name, at+70, 1)))
 			}
 			logs = append(logs, openReporting(t, fs, c, state))
@@ -254,7 +254,7 @@ func TestACompactedLogTakesOnlyCopiesThatKeepItsKeys(t *testing.T) {
 		l := openReporting(t, fs, compactConfig(), state)
 		l.files.noteReached(compactionProgress{compacted: test.compacted})
 		for _, at := range test.flips {
-			must(t, fs.FlipBit(l.last().Name(), at, 1))
+			must(t, fs.FlipBit(l.local.last().Name(), at, 1))
 		}
 		wantUnserved(t, l, 0)
 		source := func(*Repair) Copy { return Copy{Batches: batchOf(0, 1, 40), Compaction: test.source} }
@@ -285,7 +285,7 @@ func TestUploadedBatchesArePatchedFromTheBucket(t *testing.T) {
 	bucket := newStore(t, 64<<20)
 	_, fs, state := evenLog(t, smallConfig(), 12, 40)
 	l := openReporting(t, fs, bucket.config(smallConfig()), state)
-	must(t, errors.Join(l.ChangeRemote(bucket.upload(l.View(), false)), fs.FlipBit(l.segments[0].Name(), 180, 1)))
+	must(t, errors.Join(l.ChangeRemote(bucket.upload(l.View(), false)), fs.FlipBit(l.local.segments[0].Name(), 180, 1)))
 	wantUnserved(t, l, 1)
 	must(t, patch(l.files.shared, func(r *Repair) (c Copy) {
 		must(t, bucket.patiently(func() (err error) {
@@ -301,7 +301,7 @@ func TestUploadedBatchesArePatchedFromTheBucket(t *testing.T) {
 
 func TestDamageBeyondTheBoundAsksForANewCopy(t *testing.T) {
 	intact, fs, state := evenLog(t, smallConfig(), 8, 40)
-	must(t, fs.FlipBit(intact.last().Name(), 70, 1))
+	must(t, fs.FlipBit(intact.local.last().Name(), 70, 1))
 	l := openReporting(t, fs, smallConfig(), state)
 	shared := l.files.shared
 	for i := range int64(maxDamage) {
@@ -319,7 +319,7 @@ func TestTransferAndUploadContinueAfterAPatch(t *testing.T) {
 	s := newStore(t, 1<<30)
 	c := s.config(smallConfig())
 	intact, fs, state := evenLog(t, c, 8, 40)
-	must(t, fs.FlipBit(intact.last().Name(), intact.View().Size()/2+70, 1))
+	must(t, fs.FlipBit(intact.local.last().Name(), intact.View().Size()/2+70, 1))
 	l, receiver := openReporting(t, fs, c, state), openLog(t, newMem(t), c, nil, Boot)
 	source, err := l.OpenSnapshot(receiver.Have())
 	must(t, err)

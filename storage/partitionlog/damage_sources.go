@@ -104,7 +104,7 @@ func (r *Repair) matchesDamaged(h *batch.Header) (matches bool) {
 
 // scanDamaged calls fn with the position of the next wanted batch, if that is known.
 func (r *Repair) scanDamaged(fn func(*span, *scanner, SegmentPosition)) {
-	sp, found := r.log.spanOf(r.damage.segment)
+	sp, found := r.log.View().spanOf(r.damage.segment)
 	if !found || r.skipsDeleted() {
 		return
 	}

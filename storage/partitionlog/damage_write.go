@@ -45,7 +45,7 @@ func (r *Repair) prepareFile() (err error) {
 	l, s := r.log, r.damage.segment
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	sp, found := l.spanOf(s)
+	sp, found := l.View().spanOf(s)
 	switch err := l.sortError(); {
 	case err != nil:
 		return err
@@ -184,7 +184,7 @@ func (r *Repair) dropRange() error {
 
 // lacksIndexEntries reports whether the offset index was built while the batches could not be read.
 func (r *Repair) lacksIndexEntries() bool {
-	sp, found := r.log.spanOf(r.damage.segment)
+	sp, found := r.log.View().spanOf(r.damage.segment)
 	if !found {
 		return false
 	}

@@ -88,12 +88,12 @@ type eraseProgress struct {
 	of        *erasure        // which zeroed refers to
 }
 
-// noteErasable takes note of a durable State.
-func (l *Log) noteErasable(s *state) {
-	if first := l.segments[0]; s.shared.erased && s.first == first.base && first.erasureAnnounced {
-		first.erase.below, first.erase.unclaimed = s.start, s.end
-		if len(s.shared.ranges) > 0 {
-			first.erase.unclaimed = s.shared.ranges[0].base
+// noteErasable tells the first segment of a durable State.
+func (s *Segment) noteErasable(durable *state) {
+	if durable.shared.erased && durable.first == s.base && s.erasureAnnounced {
+		s.erase.below, s.erase.unclaimed = durable.start, durable.end
+		if len(durable.shared.ranges) > 0 {
+			s.erase.unclaimed = durable.shared.ranges[0].base
 		}
 	}
 }
@@ -138,7 +138,7 @@ func (e *eraser) locked(do func() error) error {
 	switch err := l.sortError(); {
 	case err != nil:
 		return err
-	case l.segments[0] != e.segment:
+	case l.local.segments[0] != e.segment:
 		return errReplaced
 	case e.segment.longer.Load():
 		return errNeedsCheckpoint
@@ -150,7 +150,7 @@ func (e *eraser) locked(do func() error) error {
 func (e *eraser) announce() (below protocol.Offset, err error) {
 	l, s := e.log, e.segment
 	err = e.locked(func() error {
-		e.checkpoint = len(l.retired) > 0
+		e.checkpoint = len(l.local.retired) > 0
 		switch wiped := s.wiped().offset; {
 		case l.start <= wiped, !e.allowed && e.checkpoint:
 		case !e.allowed && !s.erasureAnnounced:

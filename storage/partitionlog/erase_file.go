@@ -181,13 +181,13 @@ func (e *erasure) stored() *erasure {
 // batches whose positions are only estimated is made again.
 func (o *opening) loadErasures() error {
 	l := o.log
-	l.segments[0].erasureAnnounced = o.state.shared.erased
-	for i, s := range l.segments {
+	l.local.segments[0].erasureAnnounced = o.state.shared.erased
+	for i, s := range l.local.segments {
 		if !o.named[fileName(s.base, suffixErased)] {
 			continue
 		}
-		size := l.active.size
-		if i < len(l.segments)-1 {
+		size := l.local.active.size
+		if i < len(l.local.segments)-1 {
 			size = s.info.Load().size
 		}
 		e, err := s.readErasure()
@@ -202,7 +202,6 @@ func (o *opening) loadErasures() error {
 		s.erasureAnnounced = s.erasureAnnounced || e != nil
 		l.files.named.Add(1) // An earlier process may have ended before it synced the name.
 	}
-	l.noteErasable(&o.state)
 	return nil
 }
 

@@ -15,10 +15,10 @@ func (s *Shared) RemoveHole(group wal.GroupID, checkpoint func() error) error {
 		return nil
 	}
 	l.mu.Lock()
-	first := l.segments[0]
+	first := l.local.segments[0]
 	needed := first.erasureAnnounced && len(first.sharedRanges()) == 0
 	var err error
-	if needed && first == l.last() {
+	if needed && first == l.local.last() {
 		err = l.closeActive()
 	}
 	l.mu.Unlock()

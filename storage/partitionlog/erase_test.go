@@ -25,7 +25,7 @@ func fromOffset(batches []batch.Batch, offset protocol.Offset) (rest []batch.Bat
 
 func (r *modelReplica) erase() error {
 	_, _, err := r.shared.Erase(r.group, 1+r.rng.Int64N(60))
-	if hole := r.log.segments[0].erased.Load(); hole != nil && !hole.pending {
+	if hole := r.log.local.segments[0].erased.Load(); hole != nil && !hole.pending {
 		r.count("erased", true)
 		r.count("cut", hole.restBytes > 0)
 	}
@@ -111,7 +111,7 @@ func TestTrimmedRecordsLeaveTheFilesAndTheClaims(t *testing.T) {
 		for _, start := range []protocol.Offset{2, 3, 5, 20, 57, 58, 131, 199} {
 			must(t, errors.Join(r.log.AdvanceStart(start), r.eraseAll()))
 			r.wantErasedBelow(start)
-			_ = r.disk.Remove(r.log.segments[0].name(suffixIndex))
+			_ = r.disk.Remove(r.log.local.segments[0].name(suffixIndex))
 			if must(t, r.crash()); len(r.shared.DeadBytes()) > 0 {
 				t.Fatalf("a restart repeats the erasure below %d", start)
 			}
@@ -135,7 +135,7 @@ func TestErasureFreesSpaceAndCopiesNoLiveBatch(t *testing.T) {
 	for start := protocol.Offset(5); start < 200; start += 5 {
 		must(t, errors.Join(r.log.AdvanceStart(start), r.eraseAll()))
 	}
-	info, err := r.disk.Stat(r.log.last().Name())
+	info, err := r.disk.Stat(r.log.local.last().Name())
 	if used := int(info.Size - info.Holes); err != nil || written > 0 || used != len(r.batches[39]) {
 		t.Errorf("got %d bytes written and %d in use, want none and one batch: %v", written, used, err)
 	}
@@ -166,7 +166,7 @@ func TestErasureWaitsForTheUpgradeAndForRegionsOfAnEarlierLog(t *testing.T) {
 	old := r.log.View()
 	region, err := old.Read(7, 1, true)
 	must(t, errors.Join(err, r.log.AdvanceStart(7)))
-	if err := r.eraseAll(); !errors.Is(err, ErrErasureWaits) || r.log.captureShared().erased {
+	if err := r.eraseAll(); !errors.Is(err, ErrErasureWaits) || r.log.local.captureShared().erased {
 		t.Fatalf("got %v before the upgrade", err)
 	}
 	r.checkpointNow()
@@ -210,7 +210,7 @@ func TestReadersRaceWithErasure(t *testing.T) {
 func TestDamagedRestOfACutBatchIsRepairedAndErasedAgain(t *testing.T) {
 	r := markedLog(t, batch.NoCompression, 0, true)
 	must(t, errors.Join(r.log.AdvanceStart(57), r.eraseAll()))
-	must(t, r.disk.FlipBit(r.log.last().name(suffixErased), erasedHeaderBytes+70, 1))
+	must(t, r.disk.FlipBit(r.log.local.last().name(suffixErased), erasedHeaderBytes+70, 1))
 	_, err := r.log.View().Read(57, 1, true)
 	damage := r.shared.Damage()
 	if err == nil || len(damage) != 1 || damage[0].Base != 55 || damage[0].Next != 60 {
@@ -230,7 +230,7 @@ func TestLostFileIsPatchedWhicheverReplicaHasErased(t *testing.T) {
 			}
 		}
 		r.checkpointNow()
-		must(t, errors.Join(r.disk.Remove(r.log.last().Name()), r.disk.SyncDir(r.dir()), r.crash()))
+		must(t, errors.Join(r.disk.Remove(r.log.local.last().Name()), r.disk.SyncDir(r.dir()), r.crash()))
 		must(t, errors.Join(patch(r.shared, replicaSource(source.log)), r.eraseAll()))
 		r.wantErasedBelow(57)
 	}

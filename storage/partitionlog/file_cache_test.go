@@ -20,7 +20,7 @@ func TestAFewPartitionsTooManyReopenFewFiles(t *testing.T) {
 	closed := 0
 	for range rounds {
 		for _, l := range logs {
-			if l.last().handle.Load() == nil {
+			if l.local.last().handle.Load() == nil {
 				closed++
 			}
 			appendTo(t, l, 1)

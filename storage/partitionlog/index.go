@@ -135,3 +135,6 @@ func (b *indexBuilder) fits(last protocol.Offset) bool { return last-b.base <= m
 func (b *indexBuilder) addHeader(h *batch.Header, interval int) {
 	b.add(h.LastOffset, h.MaxTimestamp, h.Size, interval)
 }
+
+// bytes returns the memory that the entries take.
+func (x *indexes) bytes() int { return len(x.offsets) + len(x.times) + len(x.aborted) }

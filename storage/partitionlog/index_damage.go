@@ -58,9 +58,8 @@ func (s *Segment) removeIndexFile(suffix string) error {
 	return err
 }
 
-// spanOf returns a segment as the latest view shows it, or false if it has left the log.
-func (l *Log) spanOf(s *Segment) (span, bool) {
-	v := l.View()
+// spanOf returns a segment as the view shows it, or false if it has left the log.
+func (v *View) spanOf(s *Segment) (span, bool) {
 	if i := v.find(s.base); i >= 0 && v.segments[i] == s {
 		return v.span(i), true
 	}
@@ -71,7 +70,7 @@ func (l *Log) spanOf(s *Segment) (span, bool) {
 // that appends need not wait for the scan. Where it gives up, the old indexes only make searches slower.
 func (l *Log) reindex(s *Segment) {
 	l.maybeRollFrom(s)
-	sp, found := l.spanOf(s)
+	sp, found := l.View().spanOf(s)
 	if !found || sp.active {
 		return
 	}
@@ -101,10 +100,12 @@ func (l *Log) reindex(s *Segment) {
 func (l *Log) maybeRollFrom(s *Segment) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if s != l.last() || l.sortError() != nil || l.restoring != nil || l.replay.pending(l) || l.load() != nil {
+	local := &l.local
+	if s != local.last() || l.sortError() != nil || l.restoring != nil || local.replaying() ||
+		local.load(l.View()) != nil {
 		return
 	}
-	if err := l.roll(); err != nil {
+	if err := local.roll(l.end); err != nil {
 		_ = l.files.fail(err) // The owner's next call returns it.
 		return
 	}

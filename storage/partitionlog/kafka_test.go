@@ -37,8 +37,8 @@ func TestKafkasOwnToolReadsTheFiles(t *testing.T) {
 	dumps := dumpWithKafka(t, classpath, dir)
 	records := 0
 	for name, text := range dumps {
-		if strings.HasSuffix(name, suffixSnapshot) && strings.Count(text, "producerId:") != l.producers.Len() {
-			t.Errorf("%s: want %d producers:\n%s", name, l.producers.Len(), text)
+		if strings.HasSuffix(name, suffixSnapshot) && strings.Count(text, "producerId:") != l.producers.table.Len() {
+			t.Errorf("%s: want %d producers:\n%s", name, l.producers.table.Len(), text)
 		}
 		if strings.HasSuffix(name, suffixLog) {
 			if strings.Contains(text, "isvalid: false") {

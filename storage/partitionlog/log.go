@@ -1,9 +1,7 @@
 package partitionlog
 
 import (
-	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -14,60 +12,35 @@ import (
 
 // Log is the log of one partition replica. Its methods belong to one owner, the applier, except View, which
 // anybody may call.
+//
+// It holds the lock, the offsets and the leader epochs, and passes each call on to its parts. No part knows
+// the Log, and none publishes a view.
 type Log struct {
 	// mu is held by the owner in each of its calls, by ConfirmRemote, by a Sort, and by a compaction while it
 	// swaps segments.
-	mu        progress.Mutex
-	files     *files
-	config    Config
-	view      atomic.Pointer[View]
-	segments  []*Segment // shared with views: replaced, never changed
-	start     protocol.Offset
-	end       protocol.Offset
-	sealed    int64        // bytes of the closed segments
-	active    indexBuilder // of the last segment
-	loaded    bool         // active has the entries, not only their sums
-	tail      tail
-	epochs    epochs
-	remote    *remoteTable // what is in a bucket; start is that of the local part
-	eviction  eviction
-	producers *Producers
-	// producersEnd is the end of the batches that producers includes. It is the end of the log, except from
-	// when a Restore appends batches to the moment when its last chunk, or the entries that it was ahead of,
-	// have arrived.
-	producersEnd protocol.Offset
+	mu     progress.Mutex
+	files  *files
+	config Config
+	view   atomic.Pointer[View]
 
-	// open are the transactions that are open at the end of the log. Unlike producers it is never behind.
-	open openTransactions
-
-	// unsynced are the segments that a flush may have to sync, ascending.
-	unsynced []*Segment
-	// retired are the segments that left the views and whose files the last checkpoint may still need.
-	retired []*Segment
-	// checkpointed is the base of the first segment that was active or had shared ranges at the last
-	// checkpoint. Those below are durable and never written again.
-	checkpointed protocol.Offset
-	// replay says where a rebuilt log has to roll while bytes are written a second time.
-	replay replay
-	// sortable is the end of the log at the last checkpoint.
-	sortable     protocol.Offset
-	installing   bool       // see SnapshotSettled
-	countedIndex int        // see countIndex
-	awaited      int64      // see countAwaited
-	recentBytes  int64      // that were appended; each capture halves them
-	erasing      sync.Mutex // held during Shared.Erase
-	deadline     compactionDeadline
-	limit        atomic.Pointer[leasedLimit]            // see LimitCompaction
-	hold         atomic.Pointer[func() protocol.Offset] // see HoldCompaction
-	passEnd      protocol.Offset                        // the highest end of a compaction in this process
+	start, end protocol.Offset // start is that of the local part
+	epochs     epochs
 	// epochsWritten is the history that leader-epoch-checkpoint holds.
 	epochsWritten epochs
 	captures      uint64 // so far
-	closed        bool
-	restoring     *restore        // nil while no Restore is under way
-	futureLog     futureLog       // the target of a full re-replication
-	buffers       [][]byte        // reused by Append
-	begun         SegmentPosition // position in the active segment up to which write-back has been started
+
+	local     localLog
+	producers producerTracker
+	remote    *remoteTable // what is in a bucket
+	eviction  eviction
+	deadline  compactionDeadline
+	limits    compactionLimits
+	restoring *restore  // nil while no Restore is under way
+	futureLog futureLog // the target of a full re-replication
+
+	erasing    sync.Mutex // held during Shared.Erase
+	installing bool       // see SnapshotSettled
+	closed     bool
 }
 
 // View returns the latest published view. It may be called from any goroutine.
@@ -77,7 +50,7 @@ func (l *Log) View() *View { return l.view.Load() }
 func (l *Log) Producers() *Producers {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.producers.Clone()
+	return l.producers.table.Clone()
 }
 
 // ExpireProducers drops the producers without an open transaction whose last record is older than before
@@ -87,10 +60,10 @@ func (l *Log) Producers() *Producers {
 func (l *Log) ExpireProducers(at protocol.Offset, before int64) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.producersEnd != at {
+	if l.producers.end != at {
 		return 0
 	}
-	expired := l.producers.Expire(before)
+	expired := l.producers.table.Expire(before)
 	if expired > 0 {
 		l.publish()
 	}
@@ -109,7 +82,7 @@ func (l *Log) Reconfigure(c Config) error {
 	c.TopicID, c.Handles, c.shared, c.group = l.config.TopicID, l.config.Handles, l.config.shared, l.config.group
 	c.Topic, c.Partition, c.Cache = l.config.Topic, l.config.Partition, l.config.Cache
 	l.config = c
-	l.producers.limit = c.MaxProducers
+	l.producers.table.limit = c.MaxProducers
 	l.files.indexInterval.Store(int64(c.IndexIntervalBytes))
 	if l.futureLog.log != nil {
 		return l.futureLog.log.Reconfigure(c)
@@ -127,23 +100,21 @@ func (l *Log) usable() error {
 
 // publish makes the current state visible to readers.
 func (l *Log) publish() {
+	a := &l.local.active
 	v := &View{
-		segments: l.segments, start: l.start, end: l.end, sealed: l.sealed, epochs: l.epochs,
-		open: l.open, producers: l.producers.Len(),
+		segments: l.local.segments, start: l.start, end: l.end, sealed: l.local.sealed, epochs: l.epochs,
+		open: l.producers.open, producers: l.producers.table.Len(),
 		active: activeView{
-			size: l.active.size, maxTimestamp: l.active.maxTimestamp, maxOffset: l.active.maxOffset,
-			mark: l.active.current, index: l.active.indexes, behind: l.indexIsBehind(), tail: l.tail,
+			size: a.size, maxTimestamp: a.maxTimestamp, maxOffset: a.maxOffset, mark: a.current, index: a.indexes,
+			behind: a.indexIsBehind(l.config.IndexIntervalBytes), tail: a.tail,
 		},
 		remote: l.remote, eviction: l.eviction, current: &l.view,
 	}
-	if len(l.retired) > 0 {
-		v.retired = l.retired[0]
+	if len(l.local.retired) > 0 {
+		v.retired = l.local.retired[0]
 	}
 	l.view.Store(v)
 }
-
-// last returns the active segment.
-func (l *Log) last() *Segment { return l.segments[len(l.segments)-1] }
 
 // Append adds committed batches to the end of the log and publishes a view that shows them. It writes only
 // those that are not in the shared log. The batches must be stamped, verified and contiguous from the end of
@@ -162,21 +133,21 @@ func (l *Log) append(batches []batch.Batch, copied bool) error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	if err := l.load(); err != nil {
+	if err := l.local.load(l.View()); err != nil {
 		return l.files.fail(err)
 	}
 	start := l.start
-	if len(batches) > 0 && l.beginsInside(batches[0]) {
+	if len(batches) > 0 && l.logEnd().isInside(batches[0]) {
 		l.beginWith(batches[0])
 	}
 	for rest := batches; len(rest) > 0; {
-		l.replay.skip(l)
-		if l.shouldRoll(rest[0]) {
-			if err := l.roll(); err != nil {
+		l.local.replay.skip(l.files, l.end)
+		if l.local.shouldRoll(rest[0], &l.config) {
+			if err := l.local.roll(l.end); err != nil {
 				return l.files.fail(err)
 			}
 		}
-		if err := l.maybeDiverge(rest[0]); err != nil {
+		if err := l.local.maybeDiverge(rest[0], l.end); err != nil {
 			return l.files.fail(err)
 		}
 		n, err := l.appendRun(rest, copied)
@@ -195,65 +166,23 @@ func (l *Log) append(batches []batch.Batch, copied bool) error {
 // appendRun appends the batches that go to the active segment, one at least,
 // and returns how many they were.
 func (l *Log) appendRun(batches []batch.Batch, copied bool) (int, error) {
-	at := l.active.size // of the first buffer
+	local, active := &l.local, &l.local.active
+	at := active.size // of the first buffer
 	n := 0
-	for n < len(batches) && (n == 0 || !l.replay.pending(l) && !l.shouldRoll(batches[n])) {
-		shared := !copied && l.leaveShared(batches[n])
+	for n < len(batches) && (n == 0 || !local.replaying() && !local.shouldRoll(batches[n], &l.config)) {
+		shared := !copied && local.leaveShared(batches[n], l.config.Compact)
 		l.take(batches[n], copied)
 		if shared {
-			if err := l.write(at); err != nil {
+			if err := active.write(local.last(), at); err != nil {
 				return 0, err
 			}
-			at = l.active.size
+			at = active.size
 		} else {
-			l.buffers = append(l.buffers, batches[n])
+			active.buffers = append(active.buffers, batches[n])
 		}
 		n++
 	}
-	return n, l.write(at)
-}
-
-// write writes the buffers to the active segment and empties them.
-func (l *Log) write(at SegmentPosition) error {
-	if len(l.buffers) == 0 {
-		return nil
-	}
-	h, err := l.last().acquireForAppend()
-	if err == nil {
-		err = l.last().write(h, func() error {
-			n, err := h.file.WritevAt(l.buffers, at)
-			if err != nil {
-				return err
-			}
-			return l.writeBack(h, at, at+SegmentPosition(n))
-		})
-		h.release()
-	}
-	clear(l.buffers)
-	l.buffers = l.buffers[:0]
-	if err != nil {
-		return fmt.Errorf("append to %s at %d: %w", l.last().Name(), at, err)
-	}
-	return nil
-}
-
-// writeBackBytes is how much of a segment may be dirty in the page cache before write-back is started. So
-// little does not delay an fsync of the WAL. If everything were left to the next flush,
-// that fsync would occupy the disk for a second. Partitions that write less than this between
-// two checkpoints cause no extra writes.
-const writeBackBytes = 1 << 20
-
-// writeBack starts asynchronous write-back once writeBackBytes have accumulated.
-func (l *Log) writeBack(h *handle, from, to SegmentPosition) error {
-	if l.begun > from { // another segment, or the log started over
-		l.begun = from
-	}
-	if to-l.begun < writeBackBytes {
-		return nil
-	}
-	begun := l.begun
-	l.begun = to
-	return h.file.WriteBack(begun, to-begun)
+	return n, active.write(local.last(), at)
 }
 
 // take adds b to the log's metadata: epochs, indexes, transactions and producers. A batch from a snapshot
@@ -272,114 +201,12 @@ func (l *Log) take(b batch.Batch, copied bool) {
 	if epoch > latest {
 		l.epochs = l.epochs.with(epoch, base)
 	}
-	l.mustSync(l.last())
-	l.recentBytes += int64(len(b))
-	l.tail = l.tail.with(int32(base-l.active.base), l.active.size)
-	l.active.add(last, b.MaxTimestamp(), len(b), l.config.IndexIntervalBytes)
-	if b.IsTransactional() {
-		h := b.Header()
-		if e, aborted := l.open.follow(&h, markerOf(b)); aborted {
-			l.active.addAborted(e)
-		}
+	l.local.add(b, l.config.IndexIntervalBytes)
+	if entry, aborted := l.producers.open.followBatch(b); aborted {
+		l.local.active.addAborted(entry)
 	}
-	if !copied && l.producersEnd == base {
-		l.producers.Update(b)
-		l.producersEnd = last + 1
+	if !copied {
+		l.producers.update(b)
 	}
 	l.end = last + 1
-}
-
-// mustSync has the next flush look at a segment.
-func (l *Log) mustSync(s *Segment) {
-	if n := len(l.unsynced); n == 0 || l.unsynced[n-1] != s && !slices.Contains(l.unsynced, s) {
-		l.unsynced = append(l.unsynced, s)
-	}
-}
-
-// indexIsBehind reports whether the index files may lack entries that are not in memory either.
-func (l *Log) indexIsBehind() bool {
-	return !l.loaded && l.active.sinceEntry > l.config.IndexIntervalBytes
-}
-
-// load makes sure that the index entries of the active segment are in memory. If damage hides some, the
-// log stays unloaded, and the next batch begins a segment.
-func (l *Log) load() error {
-	if l.loaded {
-		return nil
-	}
-	if l.active.current != (indexMark{}) || l.indexIsBehind() {
-		sp := l.View().span(len(l.segments) - 1)
-		x, err := sp.load(l.active.current)
-		if _, partial := errors.AsType[*partialIndexError](err); partial {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		// Clipped slices make the first append copy: the loaded index is shared with readers.
-		l.active.indexes = indexes{slices.Clip(x.offsets), slices.Clip(x.times), slices.Clip(x.aborted)}
-		if x.sinceEntry >= 0 {
-			l.active.current, l.active.sinceEntry = x.mark(), x.sinceEntry
-		}
-		l.last().dropIndex()
-	}
-	l.loaded = true
-	return nil
-}
-
-// shouldRoll reports whether a batch begins a new segment.
-func (l *Log) shouldRoll(b batch.Batch) bool {
-	a := &l.active
-	if a.size == 0 {
-		return false
-	}
-	if !l.loaded || a.size+int64(len(b)) > maxSegmentBytes || !a.fits(b.LastOffset()) {
-		return true
-	}
-	if decided, roll := l.replay.decide(l, b); decided {
-		return roll
-	}
-	aged := a.firstTimestamp >= 0 && b.MaxTimestamp()-a.firstTimestamp > l.config.rollAfterMs(a.base)
-	return a.size+int64(len(b)) > l.config.SegmentBytes || aged || a.full(l.config.MaxIndexBytes) ||
-		l.indexOverBudget()
-}
-
-// roll closes the active segment, which is not empty, and begins an empty one at the end of the log. Its
-// file is made by the first append.
-func (l *Log) roll() error {
-	switch {
-	case !l.replay.pending(l) && l.last().sharedRanges().fileBytes(l.active.size) == 0: // nothing to cut
-	case len(l.replay.bases) == 0:
-		if err := l.last().cutTo(l.active.size); err != nil {
-			return err
-		}
-	case l.replay.size > l.active.size:
-		l.keepLonger()
-	}
-	if err := l.seal(); err != nil {
-		return err
-	}
-	return l.replay.follow(l)
-}
-
-// seal is roll without a look at the files.
-func (l *Log) seal() error {
-	s, a := l.last(), &l.active
-	l.mustSync(s) // its index files lack something, however long ago the last append was
-	if l.loaded {
-		a.maybeAddTime()
-		s.pinIndex(a.indexes, a.current)
-	}
-	s.info.Store(&sealedInfo{
-		size: a.size, maxTimestamp: a.maxTimestamp, maxOffset: a.maxOffset, mark: a.current, known: true,
-	})
-	if len(s.sharedRanges()) == 0 {
-		l.files.manifestWanted.Add(1)
-	}
-	l.countIndex(0)
-	l.sealed += a.size
-	l.segments = append(l.segments[:len(l.segments):len(l.segments)], newSegment(l.files, l.end))
-	l.active, l.loaded = newIndexBuilder(l.end), true
-	l.tail = nil
-	return l.files.removeObsoleteAt(l.end)
 }

@@ -88,7 +88,7 @@ func TestClosingTimeEntryNamesTheMaximum(t *testing.T) {
 	l := openLog(t, fs, c, nil, Boot)
 	appendTo(t, l, 10, 90, 20)
 	must(t, l.AdvanceStart(1))
-	must(t, l.roll())
+	must(t, l.local.roll(l.end))
 	l.publish()
 	checkpoint(t, l)
 	checkFile(t, fs, fileName(0, suffixTime), []byte{0, 0, 0, 0, 0, 0, 0, 90, 0, 0, 0, 1})

@@ -68,9 +68,9 @@ func TestWhatIsLostOnTheWayToTheDiskIsHeardOf(t *testing.T) {
 func closeQuietly(t *testing.T, l *Log) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	must(t, l.load())
-	if l.roll() == nil { // it may have to sync, and hear of it
-		l.segments[0].closeFile()
+	must(t, l.local.load(l.View()))
+	if l.local.roll(l.end) == nil { // it may have to sync, and hear of it
+		l.local.segments[0].closeFile()
 	}
 }
 

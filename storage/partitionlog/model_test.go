@@ -321,7 +321,7 @@ func (w *world) compare() error {
 	if v.Start() != w.start || v.End() != w.end() {
 		return fmt.Errorf("got %d to %d, want %d to %d", v.Start(), v.End(), w.start, w.end())
 	}
-	if !bytes.Equal(encodeSnapshot(w.log.producers), encodeSnapshot(w.producers)) {
+	if !bytes.Equal(encodeSnapshot(w.log.producers.table), encodeSnapshot(w.producers)) {
 		return errors.New("the producer table differs")
 	}
 	checks := []func(*View) error{

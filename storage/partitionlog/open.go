@@ -1,7 +1,6 @@
 package partitionlog
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -35,13 +34,16 @@ func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 			return nil, fmt.Errorf("open %s: %w", dir, err)
 		}
 	}
-	o.log = &Log{files: &files{fs: fs, dir: dir, handles: c.Handles}, config: c}
-	if c.shared != nil {
-		o.log.files.store, o.log.files.shared, o.log.files.group = c.shared.store, c.shared, c.group
+	f := &files{
+		fs: fs, dir: dir, handles: c.Handles, origin: Origin{c.Topic, c.TopicID, c.Partition}, cache: c.Cache,
 	}
-	o.log.files.origin, o.log.files.cache = Origin{c.Topic, c.TopicID, c.Partition}, c.Cache
-	o.log.files.indexInterval.Store(int64(c.IndexIntervalBytes))
-	o.log.files.own()
+	if c.shared != nil {
+		f.store, f.shared, f.group = c.shared.store, c.shared, c.group
+	}
+	f.indexInterval.Store(int64(c.IndexIntervalBytes))
+	f.own()
+	shard := attachment{shared: c.shared, group: c.group}
+	o.log = &Log{files: f, config: c, local: localLog{files: f, shard: shard}}
 	if err := o.run(); err != nil {
 		return nil, fmt.Errorf("open %s: %w", dir, err)
 	}
@@ -100,11 +102,9 @@ func (o *opening) run() error {
 	o.loadGivenUp()
 	l := o.log
 	l.start, l.end, l.epochs = o.state.start, o.state.end, o.state.epochs
-	l.producersEnd, l.open = o.state.producersEnd, o.state.open
-	if !l.Behind() {
-		l.open = l.producers.open
-	}
-	l.checkpointed, l.sortable = o.state.immutableBelow(), o.state.end
+	l.producers.end, l.producers.open = o.state.producersEnd, o.state.open
+	l.producers.settle(l.end)
+	l.local.noteCheckpoint(&o.state)
 	if !o.fresh {
 		l.files.issue(o.from, 0)
 	}
@@ -112,10 +112,10 @@ func (o *opening) run() error {
 	defer l.mu.Unlock()
 	l.publish()
 	l.register()
-	l.reportMissing()
+	l.local.reportMissing()
 	o.doubtGivenUp()
 	o.reportShortFiles()
-	l.maybeAskSorter()
+	l.local.maybeAskSorter(l.config.Compact)
 	return nil
 }
 
@@ -197,7 +197,7 @@ func (o *opening) list() error {
 func (o *opening) loadProducers() (err error) {
 	l := o.log
 	if o.state.snapshotOffset == noOffset {
-		l.producers, err = parseInlineProducers(o.state.shared.producers, l.config.MaxProducers)
+		l.producers.table, err = parseInlineProducers(o.state.shared.producers, l.config.MaxProducers)
 		return err
 	}
 	name := l.files.path(fileName(o.state.snapshotOffset, suffixSnapshot))
@@ -205,10 +205,10 @@ func (o *opening) loadProducers() (err error) {
 	if err != nil {
 		return requiredFileError(name, err)
 	}
-	if l.producers, err = parseSnapshot(data, l.config.MaxProducers); err != nil {
+	if l.producers.table, err = parseSnapshot(data, l.config.MaxProducers); err != nil {
 		return &CorruptError{File: name, Reason: err.Error()}
 	}
-	l.files.snapshot.Store(&snapshotRef{offset: o.state.snapshotOffset, version: l.producers.version})
+	l.files.snapshot.Store(&snapshotRef{offset: o.state.snapshotOffset, version: l.producers.table.version})
 	return nil
 }
 
@@ -251,8 +251,8 @@ func (o *opening) chainSealed(manifest map[protocol.Offset]*manifestEntry) error
 		if end > active {
 			return o.missing(end)
 		}
-		o.log.segments = append(o.log.segments, segment)
-		o.log.sealed += segment.info.Load().size
+		o.log.local.segments = append(o.log.local.segments, segment)
+		o.log.local.sealed += segment.info.Load().size
 		later, _ := slices.BinarySearch(o.bases, base+1)
 		for ; later < len(o.bases) && o.bases[later] < end; later++ {
 			o.between = append(o.between, o.bases[later])
@@ -333,10 +333,10 @@ func (o *opening) readManifest() (map[protocol.Offset]*manifestEntry, error) {
 // openActive takes up the segment that the state was appending to.
 func (o *opening) openActive() error {
 	l, active := o.log, &o.state.active
-	l.active = *active
+	l.local.active.indexBuilder = *active
 	s := newSegment(l.files, active.base)
 	s.reopened = true
-	l.segments = append(l.segments, s)
+	l.local.segments = append(l.local.segments, s)
 	ranges := o.state.shared.between(active.base, o.state.end)
 	s.setSharedRanges(ranges)
 	if active.size == 0 {
@@ -434,10 +434,9 @@ func (o *opening) isStray(name string) bool {
 		return true
 	}
 	active := &o.state.active
-	i, found := slices.BinarySearchFunc(o.log.segments, offset, func(s *Segment, base protocol.Offset) int {
-		return cmp.Compare(s.base, base)
-	})
-	if found && suffix == suffixLog && !o.log.segments[i].inherited {
+	local := View{segments: o.log.local.segments}
+	if i := local.find(offset); i >= 0 && suffix == suffixLog && local.segments[i].base == offset &&
+		!local.segments[i].inherited {
 		return true // no checkpoint has recorded this copy, and its name may not be durable
 	}
 	return offset < o.state.first || offset > active.base || (offset == active.base && active.size == 0)
@@ -451,11 +450,11 @@ func (o *opening) keepOthers() error {
 	for _, base := range o.bases {
 		switch {
 		case base < o.state.first:
-			l.retired = append(l.retired, newSegment(l.files, base))
+			l.local.retired = append(l.local.retired, newSegment(l.files, base))
 		case base > active.base:
-			l.replay.bases = append(l.replay.bases, base)
+			l.local.replay.bases = append(l.local.replay.bases, base)
 		}
 	}
 	l.files.named.Add(1) // the names that were made since the checkpoint may not be durable yet
-	return l.replay.look(l.last())
+	return l.local.replay.look(l.local.last())
 }

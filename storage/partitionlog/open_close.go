@@ -8,11 +8,11 @@ func (l *Log) Close() error {
 	l.unregister()
 	l.files.disown(false)
 	l.closed = true
-	l.abortFuture()
-	for _, s := range l.segments {
+	l.futureLog.abort()
+	for _, s := range l.local.segments {
 		s.closeFile()
 	}
-	for _, s := range l.retired {
+	for _, s := range l.local.retired {
 		s.closeFile()
 	}
 	return nil
@@ -25,8 +25,8 @@ func (l *Log) Delete() error {
 	l.unregister()
 	l.files.disown(true)
 	l.closed = true
-	l.abortFuture()
-	for _, s := range append(l.retired, l.segments...) {
+	l.futureLog.abort()
+	for _, s := range append(l.local.retired, l.local.segments...) {
 		s.opening.Lock()
 		s.gone.Store(true)
 		s.opening.Unlock()

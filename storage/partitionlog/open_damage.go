@@ -58,7 +58,7 @@ func (o *opening) reportShortFiles() {
 // repairDerivedFiles removes the offset indexes of segments whose batches have moved, and replaces a damaged
 // chronik-compaction.
 func (o *opening) repairDerivedFiles() error {
-	f, v := o.log.files, View{segments: o.log.segments}
+	f, v := o.log.files, View{segments: o.log.local.segments}
 	for _, offset := range o.moved {
 		if err := v.segments[v.find(offset)].removeIndexFile(suffixIndex); err != nil {
 			return err
@@ -68,7 +68,7 @@ func (o *opening) repairDerivedFiles() error {
 		_ = f.markPurged(f.purge.purged()) // After a failure, the next compaction creates it.
 		return nil
 	}
-	if slices.ContainsFunc(o.short, func(short shortFile) bool { return short.segment != o.log.last() }) {
+	if slices.ContainsFunc(o.short, func(short shortFile) bool { return short.segment != o.log.local.last() }) {
 		return &CorruptError{File: f.path(nameProgress), Reason: "it may have named an unfinished segment swap"}
 	}
 	_ = f.rewriteProgress() // After a failure, the next Open finds it damaged again.

@@ -15,45 +15,42 @@ type replay struct {
 	size  SegmentPosition   // of the file of the active one
 }
 
-// pending reports whether the files hold something beyond the end of the log.
-func (r *replay) pending(l *Log) bool { return len(r.bases) > 0 || r.size > l.active.size }
+// replaying reports whether the files hold something beyond the end of the log.
+func (l *localLog) replaying() bool { return len(l.replay.bases) > 0 || l.replay.size > l.active.size }
 
 // decide reports whether the files say what to do with a batch, and if so, whether it begins a segment.
-func (r *replay) decide(l *Log, b batch.Batch) (decided, roll bool) {
+func (r *replay) decide(b batch.Batch, at SegmentPosition) (decided, roll bool) {
 	if len(r.bases) > 0 {
 		return true, b.BaseOffset() == r.bases[0]
 	}
-	if l.active.size+int64(len(b)) <= r.size {
-		return true, false
-	}
-	return false, false
+	return at+int64(len(b)) <= r.size, false
 }
 
 // over reports whether the log may begin a segment by itself: if earlier segments are being repeated, their
 // boundaries decide. A Restore may raise the log start to an end that had no segment before.
-func (r *replay) over(l *Log) bool {
+func (r *replay) over(end protocol.Offset, size SegmentPosition) bool {
 	if len(r.bases) > 0 {
-		return r.bases[0] == l.end
+		return r.bases[0] == end
 	}
-	return r.size <= l.active.size
+	return r.size <= size
 }
 
 // skip drops segments that the log has passed: copied data covers the place where they began.
-func (r *replay) skip(l *Log) {
-	for len(r.bases) > 0 && r.bases[0] < l.end {
-		l.files.markObsolete(r.bases[0])
+func (r *replay) skip(f *files, end protocol.Offset) {
+	for len(r.bases) > 0 && r.bases[0] < end {
+		f.markObsolete(r.bases[0])
 		r.bases = r.bases[1:]
 	}
 }
 
 // follow is called when a segment has begun.
-func (r *replay) follow(l *Log) error {
+func (r *replay) follow(active *Segment) error {
 	r.size = 0
-	if len(r.bases) == 0 || r.bases[0] != l.end {
+	if len(r.bases) == 0 || r.bases[0] != active.base {
 		return nil
 	}
 	r.bases = r.bases[1:]
-	return r.look(l.last())
+	return r.look(active)
 }
 
 // look finds out how long the file of the active segment is.

@@ -81,7 +81,7 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 	}
 	switch c.Kind {
 	case RemoteAdd:
-		l.addRemote(&next, c.Segments[0])
+		next.add(c.Segments[0], l.View())
 	case RemoteForget:
 		if err := l.advanceStart(l.eviction.allowed); err != nil {
 			return err
@@ -89,7 +89,7 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 		l.eviction = eviction{}
 		next.start, next.end, next.segments, next.epochs = l.start, l.start, nil, nil
 	case RemoteAdopt:
-		l.adoptRemote(&next, c)
+		next.adopt(c, l.end)
 	}
 	next.number, next.version, next.bytes = c.Number, c.Version, bytesOf(next.segments)
 	l.remote = &next
@@ -102,25 +102,26 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 	return nil
 }
 
-// addRemote adds s to t if it continues the table. Every segment that the leader has proposed does, except
-// after an unclean recovery, where the new Raft group applies entries that may never have been committed.
-func (l *Log) addRemote(t *remoteTable, s RemoteSegment) {
-	if t.end < l.start { // nothing can close that gap
-		t.start, t.end, t.segments = l.start, l.start, nil
+// add adds a segment of the log that v shows, if it continues the table. Every segment that the leader has
+// proposed does, except after an unclean recovery, where the new Raft group applies entries that may never
+// have been committed.
+func (t *remoteTable) add(s RemoteSegment, v *View) {
+	if t.end < v.start { // nothing can close that gap
+		t.start, t.end, t.segments = v.start, v.start, nil
 	}
-	if s.Base > t.end || s.End <= t.end || s.End > l.end {
+	if s.Base > t.end || s.End <= t.end || s.End > v.end {
 		return
 	}
 	t.segments, t.end = append(slices.Clip(t.segments), s), s.End
-	t.epochs, t.firstGroup = l.View().history(), cmp.Or(t.firstGroup, s.Group)
+	t.epochs, t.firstGroup = v.history(), cmp.Or(t.firstGroup, s.Group)
 }
 
-// adoptRemote makes a table of the segments of another cluster.
-func (l *Log) adoptRemote(t *remoteTable, c *RemoteChange) {
-	*t = remoteTable{end: l.end, restored: true, adoptedEnd: l.end, segments: c.Segments}
-	t.segments = t.segments[:t.reaching(l.end)]
+// adopt makes a table of the segments of another cluster, for a log that ends at end.
+func (t *remoteTable) adopt(c *RemoteChange, end protocol.Offset) {
+	*t = remoteTable{end: end, restored: true, adoptedEnd: end, segments: c.Segments}
+	t.segments = t.segments[:t.reaching(end)]
 	t.segments = t.segments[t.reaching(c.Offset):]
-	if t.start = l.end; len(t.segments) > 0 {
+	if t.start = end; len(t.segments) > 0 {
 		t.start = max(c.Offset, t.segments[0].Base)
 		t.epochs = epochs{{0, t.start}}
 	}

@@ -342,7 +342,7 @@ func TestAnUploadEndsBeforeADamagedBatch(t *testing.T) {
 	fs := newMem(t)
 	l := openLog(t, fs, smallConfig(), nil, Boot)
 	appendTo(t, l, make([]int64, 30)...)
-	file, err := fs.OpenReadWrite(l.segments[0].Name())
+	file, err := fs.OpenReadWrite(l.local.segments[0].Name())
 	must(t, err)
 	_, err = file.WriteAt([]byte{0xff}, 300)
 	must(t, err)

@@ -32,38 +32,19 @@ func (l *Log) advanceStart(start protocol.Offset) error {
 	if start <= l.start {
 		return nil
 	}
-	if start == l.end && l.active.size > 0 && l.replay.over(l) {
-		if err := l.load(); err != nil {
+	if start == l.end && l.local.active.size > 0 && l.local.replay.over(l.end, l.local.active.size) {
+		if err := l.local.load(l.View()); err != nil {
 			return l.files.fail(err)
 		}
-		if err := l.roll(); err != nil {
+		if err := l.local.roll(l.end); err != nil {
 			return l.files.fail(err)
 		}
 	}
 	l.start = start
 	l.epochs = l.epochs.from(start)
-	l.retire()
+	l.local.retire(l.start)
 	l.publish()
 	return nil
-}
-
-// retire takes the segments that lie below the log start out of the log.
-func (l *Log) retire() {
-	n := 0
-	for n+1 < len(l.segments) && l.segments[n+1].base <= l.start {
-		l.sealed -= l.segments[n].info.Load().size
-		n++
-	}
-	if n == 0 {
-		return
-	}
-	l.retired = append(l.retired, l.segments[:n]...)
-	l.askSorter() // it asks for the checkpoint that frees the disk
-	l.segments = l.segments[n:len(l.segments):len(l.segments)]
-	// No later checkpoint needs their unsynced data.
-	for len(l.unsynced) > 0 && l.unsynced[0].base < l.segments[0].base {
-		l.unsynced = l.unsynced[1:]
-	}
 }
 
 // Expired returns the log start offset that retention asks for at a time (milliseconds since the epoch), and

@@ -164,10 +164,8 @@ func (w *salvageWriter) append(segment *salvageSegment, b batch.Batch) error {
 		w.next.epochs = w.next.epochs.with(h.LeaderEpoch, h.BaseOffset)
 	}
 	w.index.addHeader(&h, w.in.Config.IndexIntervalBytes)
-	if h.IsTransactional() {
-		if e, aborted := w.open.follow(&h, markerOf(b)); aborted {
-			w.index.addAborted(e)
-		}
+	if e, aborted := w.open.followBatch(b); aborted {
+		w.index.addAborted(e)
 	}
 	if h.BaseOffset >= w.next.producersEnd {
 		w.table.Update(b)

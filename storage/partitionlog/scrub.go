@@ -155,13 +155,13 @@ func (s *Shared) ScrubShared(c *sharedlog.FileScrub, disk *scrubio.Disk, limit i
 		c.Verified = s.noteChecksum
 	}
 	c.Step(disk, limit, func(damaged *sharedlog.DamagedError) (needed bool) {
-		if l := s.log(damaged.Group); l != nil && l.reportShared(damaged) {
+		if l := s.log(damaged.Group); l != nil && l.View().reportShared(damaged) {
 			return true
 		}
 		for _, owner := range s.store.Claimants(damaged.Group, &damaged.Batch) {
 			if l := s.log(owner); l == nil {
 				disk.Unread = cmp.Or(disk.Unread, s.notOpen(owner))
-			} else if l.reportShared(damaged) {
+			} else if l.View().reportShared(damaged) {
 				needed = true
 			}
 		}
@@ -171,8 +171,7 @@ func (s *Shared) ScrubShared(c *sharedlog.FileScrub, disk *scrubio.Disk, limit i
 
 // reportShared reports a damaged batch if the log reads it from the shared log. A gap of several batches may
 // reach into several ranges.
-func (l *Log) reportShared(damaged *sharedlog.DamagedError) (needed bool) {
-	v := l.View()
+func (v *View) reportShared(damaged *sharedlog.DamagedError) (needed bool) {
 	for _, s := range v.segments[max(0, v.find(damaged.Batch.Base)) : v.find(damaged.Batch.Next-1)+1] {
 		for _, r := range s.sharedRanges() {
 			b := damaged.Batch

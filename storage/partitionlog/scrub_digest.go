@@ -46,11 +46,11 @@ func (s *Shared) isComparable(l *Log) bool {
 
 // mappedForCopies returns the offset below which a snapshot transfer sends each filler as a
 // batch.CompactedFiller. The sender calls it after reading the batches.
-func (l *Log) mappedForCopies() protocol.Offset {
-	if s := l.files.shared; s == nil || !s.makesDigests.Load() {
+func (f *files) mappedForCopies() protocol.Offset {
+	if s := f.shared; s == nil || !s.makesDigests.Load() {
 		return 0
 	}
-	return l.CompactionState().Mapped
+	return f.compactionState().Mapped
 }
 
 // digestBatch adds an intact batch, unless replicas may differ in it.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"sync"
 
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -19,16 +20,16 @@ type derivedFile struct{ check, rewrite func() error }
 
 // scrubFile checks a file without holding up the owner, so a write may get in between. A failure counts
 // only if it is repeated while nothing writes. describe returns the zero value if there is nothing to check.
-func (l *Log) scrubFile(disk *scrubio.Disk, describe func(*scrubio.Disk) derivedFile) {
+func (l *Log) scrubFile(disk *scrubio.Disk, describe func() derivedFile) {
 	l.mu.Lock()
-	file := describe(disk)
+	file := describe()
 	l.mu.Unlock()
 	if file.check != nil && file.check() != nil {
 		l.ensureFile(disk, describe)
 	}
 }
 
-func (l *Log) ensureFile(disk *scrubio.Disk, describe func(*scrubio.Disk) derivedFile) {
+func (l *Log) ensureFile(disk *scrubio.Disk, describe func() derivedFile) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	flushing := l.files.flushing()
@@ -36,7 +37,7 @@ func (l *Log) ensureFile(disk *scrubio.Disk, describe func(*scrubio.Disk) derive
 	defer flushing.Unlock()
 	if err := l.sortError(); err != nil {
 		disk.Unread = cmp.Or(disk.Unread, fmt.Errorf("%s: %w", l.files.dir, err))
-	} else if file := describe(disk); file.check != nil {
+	} else if file := describe(); file.check != nil {
 		disk.Ensure(file.check, file.rewrite)
 	}
 }
@@ -45,11 +46,14 @@ func (l *Log) scrubSmallFiles(disk *scrubio.Disk) {
 	if l.files.absent.Load() {
 		return
 	}
-	for _, describe := range [...]func(*scrubio.Disk) derivedFile{
-		l.metadataFile, l.epochsFile, l.manifestFile, l.progressFile, l.producersFile, l.remoteFile, l.erasedFile,
-	} {
-		l.scrubFile(disk, describe)
-	}
+	f := l.files
+	l.scrubFile(disk, func() derivedFile { return f.metadataFile(disk) })
+	l.scrubFile(disk, func() derivedFile { return f.epochsFile(disk, l.epochsWritten, l.epochs) })
+	l.scrubFile(disk, func() derivedFile { return l.local.manifestFile(disk) })
+	l.scrubFile(disk, func() derivedFile { return f.progressFile(disk) })
+	l.scrubFile(disk, func() derivedFile { return f.producersFile(disk, l.producers.table) })
+	l.scrubFile(disk, func() derivedFile { return f.remoteFile(disk, l.remote) })
+	l.scrubFile(disk, func() derivedFile { return l.local.segments[0].erasedFile(disk, &l.erasing) })
 }
 
 // replaceDurably leaves the old file or the new one if the power fails.
@@ -60,8 +64,8 @@ func (f *files) replaceDurably(name string, data []byte) error {
 	return f.syncNames()
 }
 
-func (l *Log) metadataFile(disk *scrubio.Disk) derivedFile {
-	f, want := l.files, l.config.TopicID
+func (f *files) metadataFile(disk *scrubio.Disk) derivedFile {
+	want := f.origin.TopicID
 	return derivedFile{
 		check: func() error {
 			return disk.Verify(f.path(nameMetadata), func(data []byte) bool {
@@ -78,8 +82,7 @@ func (l *Log) metadataFile(disk *scrubio.Disk) derivedFile {
 	}
 }
 
-func (l *Log) epochsFile(disk *scrubio.Disk) derivedFile {
-	f, written, current := l.files, l.epochsWritten, l.epochs
+func (f *files) epochsFile(disk *scrubio.Disk, written, current epochs) derivedFile {
 	return derivedFile{
 		check: func() error {
 			if len(written) > 0 {
@@ -95,7 +98,7 @@ func (l *Log) epochsFile(disk *scrubio.Disk) derivedFile {
 	}
 }
 
-func (l *Log) manifestFile(disk *scrubio.Disk) derivedFile {
+func (l *localLog) manifestFile(disk *scrubio.Disk) derivedFile {
 	f := l.files
 	optional := len(l.manifest()) == 0 || f.manifestWanted.Load() != f.manifestWritten.Load()
 	return derivedFile{
@@ -116,18 +119,7 @@ func (l *Log) manifestFile(disk *scrubio.Disk) derivedFile {
 	}
 }
 
-// flushManifest makes the manifest and all names durable. The caller holds the locks of derivedFile.rewrite.
-func (l *Log) flushManifest() error {
-	c := &capture{files: l.files}
-	l.captureManifest(c)
-	if err := c.writeSegments(); err != nil {
-		return err
-	}
-	return c.syncDirectory()
-}
-
-func (l *Log) progressFile(disk *scrubio.Disk) derivedFile {
-	f := l.files
+func (f *files) progressFile(disk *scrubio.Disk) derivedFile {
 	return derivedFile{
 		check: func() error {
 			f.noting.Lock()
@@ -151,8 +143,8 @@ func (l *Log) progressFile(disk *scrubio.Disk) derivedFile {
 	}
 }
 
-func (l *Log) producersFile(disk *scrubio.Disk) derivedFile {
-	f, ref, limit := l.files, l.files.snapshot.Load(), l.config.MaxProducers
+func (f *files) producersFile(disk *scrubio.Disk, table *Producers) derivedFile {
+	ref, limit := f.snapshot.Load(), table.limit
 	if ref == nil {
 		return derivedFile{}
 	}
@@ -165,17 +157,17 @@ func (l *Log) producersFile(disk *scrubio.Disk) derivedFile {
 			})
 		},
 		rewrite: func() error {
-			if ref.version != l.producers.version {
+			if ref.version != table.version {
 				disk.Checkpoint = true
 				return errAwaitsCheckpoint
 			}
-			return f.replaceDurably(name, encodeSnapshot(l.producers))
+			return f.replaceDurably(name, encodeSnapshot(table))
 		},
 	}
 }
 
-func (l *Log) remoteFile(disk *scrubio.Disk) derivedFile {
-	f, number := l.files, l.files.remoteDurable.Load()
+func (f *files) remoteFile(disk *scrubio.Disk, table *remoteTable) derivedFile {
+	number := f.remoteDurable.Load()
 	if number == 0 {
 		return derivedFile{}
 	}
@@ -187,18 +179,17 @@ func (l *Log) remoteFile(disk *scrubio.Disk) derivedFile {
 			})
 		},
 		rewrite: func() error {
-			if number != l.remote.count() {
+			if number != table.count() {
 				disk.Checkpoint = true
 				return errAwaitsCheckpoint
 			}
-			return f.replaceDurably(remoteName(number), withChecksum(l.remote.encode([]byte{remoteVersion})))
+			return f.replaceDurably(remoteName(number), withChecksum(table.encode([]byte{remoteVersion})))
 		},
 	}
 }
 
 // erasedFile leaves a cut batch that the page cache lacks too to the walk over the segment, which reports it.
-func (l *Log) erasedFile(disk *scrubio.Disk) derivedFile {
-	s := l.segments[0]
+func (s *Segment) erasedFile(disk *scrubio.Disk, erasing *sync.Mutex) derivedFile {
 	return derivedFile{
 		check: func() error {
 			hole := s.erased.Load()
@@ -215,10 +206,10 @@ func (l *Log) erasedFile(disk *scrubio.Disk) derivedFile {
 			})
 		},
 		rewrite: func() error {
-			if !l.erasing.TryLock() {
+			if !erasing.TryLock() {
 				return errors.New("an erasure is under way")
 			}
-			defer l.erasing.Unlock()
+			defer erasing.Unlock()
 			hole, rest, err := s.loadErased()
 			if err != nil || hole.unreadable != nil {
 				return err
@@ -227,7 +218,7 @@ func (l *Log) erasedFile(disk *scrubio.Disk) derivedFile {
 			if !hole.pending {
 				data = append(data, 1)
 			}
-			return l.files.replaceDurably(fileName(s.base, suffixErased), data)
+			return s.files.replaceDurably(fileName(s.base, suffixErased), data)
 		},
 	}
 }
@@ -239,8 +230,8 @@ func (l *Log) scrubIndexes(sp *span, disk *scrubio.Disk) {
 		return
 	}
 	_, loadErr := sp.indexes() // A scan must not hold up the owner.
-	l.ensureFile(disk, func(*scrubio.Disk) derivedFile {
-		if !slices.Contains(l.segments, s) {
+	l.ensureFile(disk, func() derivedFile {
+		if !slices.Contains(l.local.segments, s) {
 			return derivedFile{}
 		}
 		return derivedFile{
@@ -250,7 +241,7 @@ func (l *Log) scrubIndexes(sp *span, disk *scrubio.Disk) {
 					return loadErr
 				}
 				disk.Checkpoint = true // A scan may give other checksums than the State has.
-				return l.rewriteIndexFiles(s)
+				return l.local.rewriteIndexFiles(s, l.View())
 			},
 		}
 	})
@@ -294,13 +285,13 @@ func (s *Segment) checkIndexFiles(disk *scrubio.Disk) error {
 }
 
 // rewriteIndexFiles makes new files, because a write into an unreadable block may fail.
-func (l *Log) rewriteIndexFiles(s *Segment) error {
+func (l *localLog) rewriteIndexFiles(s *Segment, v *View) error {
 	if s == l.last() {
-		if err := l.load(); err != nil {
+		if err := l.load(v); err != nil {
 			return err
 		}
 	}
-	c := l.captureSegment(s)
+	c := l.captureSegment(s, 0)
 	if !c.loaded {
 		return errors.New("the index has left the cache")
 	}

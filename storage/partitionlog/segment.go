@@ -327,7 +327,7 @@ func (s *Segment) forget(x *loadedIndex) {
 // the segment while a reader of an older view was loading.
 func (s *Segment) keepIndex(x *loadedIndex) {
 	x.slot = slot{
-		cost: int64(len(x.offsets) + len(x.times) + len(x.aborted) + loadedIndexOverhead), place: -1,
+		cost: int64(x.bytes() + loadedIndexOverhead), place: -1,
 		drop: func() { s.index.CompareAndSwap(x, nil) },
 	}
 	for {

@@ -163,8 +163,8 @@ func (l *Log) unregister() {
 	if s == nil {
 		return
 	}
-	l.countIndex(0)
-	l.countAwaited(0)
+	l.local.shard.countIndex(0)
+	l.local.shard.countAwaited(0)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.logs[l.config.group] == l {
@@ -175,48 +175,10 @@ func (l *Log) unregister() {
 	}
 }
 
-// askSorter has the sorter visit the log.
-func (l *Log) askSorter() {
-	s := l.config.shared
-	if s == nil {
-		return
-	}
-	s.mu.Lock()
-	first, wake := len(s.pending) == 0, s.wake
-	s.pending[l.config.group] = true
-	s.mu.Unlock()
-	if first && wake != nil {
-		wake()
-	}
-}
-
 // Awaited returns the bytes that have to be sorted before they can be compacted.
 func (s *Shared) Awaited() int64 { return s.awaited.Load() }
-
-// countAwaited reports the log's share of Awaited.
-func (l *Log) countAwaited(bytes int64) {
-	if s := l.config.shared; s != nil {
-		s.awaited.Add(bytes - l.awaited)
-		l.awaited = bytes
-	}
-}
 
 const defaultIndexLimit = 128 << 20
 
 // LimitIndexes sets the memory for the indexes of all active segments. It comes before any log is opened.
 func (s *Shared) LimitIndexes(bytes int64) { s.indexLimit = bytes }
-
-// countIndex reports how many bytes of the active segment's index are in memory.
-func (l *Log) countIndex(bytes int) {
-	if s := l.config.shared; s != nil {
-		s.indexBytes.Add(int64(bytes - l.countedIndex))
-		l.countedIndex = bytes
-	}
-}
-
-// indexOverBudget reports whether the active segment should be closed, so that its index can leave memory.
-// That holds for a log with more than its share while the shard exceeds its limit.
-func (l *Log) indexOverBudget() bool {
-	s := l.config.shared
-	return s != nil && s.indexBytes.Load() > s.indexLimit && int64(l.countedIndex)*s.open.Load() > s.indexLimit
-}

@@ -19,17 +19,6 @@ func (r *sharedRange) missing() bool { return r.at < 0 }
 // errMissing is wrapped by reads of a missing range.
 var errMissing = errors.New("is missing or damaged")
 
-// reportMissing reports the missing ranges of a log that was just opened.
-func (l *Log) reportMissing() {
-	for _, s := range l.segments {
-		for _, r := range s.sharedRanges() {
-			if r.missing() {
-				_ = s.missingError(&r) // readers get the error
-			}
-		}
-	}
-}
-
 // missingError reports a missing range, and returns the error for its readers.
 func (s *Segment) missingError(r *sharedRange) error {
 	err := fmt.Errorf("the file in %s with the offsets %d to %d %w",

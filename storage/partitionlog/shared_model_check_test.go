@@ -47,7 +47,7 @@ func (r *modelReplica) compare() error {
 	if r.config.Compact || v.Start() > want.view.Start() || v.End() > want.view.End() {
 		return nil // compaction, or a transfer that is ahead of the entries, changes the other answers
 	}
-	if !bytes.Equal(encodeSnapshot(r.log.producers), encodeSnapshot(want.producers)) {
+	if !bytes.Equal(encodeSnapshot(r.log.producers.table), encodeSnapshot(want.producers)) {
 		return errors.New("the producer tables differ")
 	}
 	offset, ms := r.offsetIn(v), r.now-r.rng.Int64N(1000)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -94,31 +93,4 @@ func (rs sharedRanges) fileBytes(size SegmentPosition) SegmentPosition {
 		size = min(size, rs[i].from)
 	}
 	return size
-}
-
-// busyBytes is the Log.recentBytes from which a compacted log writes its batches to its files at once. The
-// sorter would have to read and copy all of them for compaction, which costs more than an fsync at each
-// checkpoint.
-const busyBytes = 8 << 20
-
-// leaveShared notes that the next batch of the active segment stays in the shared log. It returns false if
-// the batch has to be written to the file.
-func (l *Log) leaveShared(b batch.Batch) bool {
-	shared := l.config.shared
-	if shared == nil || shared.backlogged.Load() || l.replay.pending(l) {
-		return false
-	}
-	if l.config.Compact && l.recentBytes >= busyBytes && shared.hasRoom.Load() {
-		return false
-	}
-	// A leader epoch has only one batch with a given base offset.
-	found, err := shared.store.Find(l.config.group, b.BaseOffset())
-	if err != nil || found.Base != b.BaseOffset() || found.Epoch != b.LeaderEpoch() || found.Size != len(b) {
-		return false
-	}
-	s, from := l.last(), l.active.size
-	s.setSharedRanges(s.sharedRanges().with(sharedRange{
-		l.config.group, found.Base, found.Next, from, from + SegmentPosition(len(b)), found.At,
-	}))
-	return true
 }

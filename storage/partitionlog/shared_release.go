@@ -17,10 +17,10 @@ func (s *Shared) Releasing(group wal.GroupID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var needed []sharedlog.Claim
-	for _, r := range l.captureShared().ranges {
+	for _, r := range l.local.captureShared().ranges {
 		needed = append(needed, sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next})
 	}
-	return len(l.retired) > 0 || s.store.ClaimsBeyond(group, needed)
+	return len(l.local.retired) > 0 || s.store.ClaimsBeyond(group, needed)
 }
 
 // PartitionName returns a name such as "orders-0", or "" if the log of the group is not open.

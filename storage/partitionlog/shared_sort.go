@@ -51,44 +51,8 @@ func (s *Shared) BeginSort(group wal.GroupID, offsets []sharedlog.Claim) *Sort {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	own, _ := l.wantsSorted()
+	own, _ := l.local.wantsSorted(l.config.Compact)
 	return &Sort{log: l, wanted: sharedlog.Merge(slices.Concat(offsets, own))}
-}
-
-const (
-	// Each shared range takes space in the State. A log with more than manyRanges has the oldest of those
-	// sorted that are smaller than smallRange.
-	manyRanges = 32
-	smallRange = 64 << 20
-)
-
-// wantsSorted returns the closed segments that compaction waits for, and small ranges if there are many.
-// It also returns the size of the former.
-func (l *Log) wantsSorted() (offsets []sharedlog.Claim, bytes int64) {
-	ranges := l.captureShared().ranges
-	for i, r := range ranges {
-		excess := len(ranges) > manyRanges && i < len(ranges)-manyRanges/2 && r.to-r.from < smallRange
-		awaited := l.config.Compact && r.base < l.active.base
-		if r.base >= l.sortable || r.missing() || !excess && !awaited {
-			continue
-		}
-		offsets = append(offsets, sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next})
-		if awaited {
-			bytes += r.to - r.from
-		}
-	}
-	return offsets, bytes
-}
-
-// maybeAskSorter is called after a checkpoint, and asks for the work that checkpoints leave out.
-func (l *Log) maybeAskSorter() {
-	if l.config.shared == nil {
-		return
-	}
-	offsets, awaited := l.wantsSorted()
-	if l.countAwaited(awaited); len(offsets) > 0 || slices.ContainsFunc(l.segments, l.indexLags) {
-		l.askSorter()
-	}
 }
 
 // Done reports whether nothing is left to copy.
@@ -135,8 +99,8 @@ func (s *Sort) next() (sortedCopy, error) {
 	s.Cold = s.Cold && !l.config.Compact
 	for ; len(s.wanted) > 0; s.wanted = s.wanted[1:] {
 		w := &s.wanted[0]
-		w.Next = min(w.Next, l.sortable)
-		for _, segment := range l.segments[max(0, l.View().find(w.Base)):] {
+		w.Next = min(w.Next, l.local.sortable)
+		for _, segment := range l.local.segments[max(0, l.View().find(w.Base)):] {
 			for _, r := range segment.sharedRanges() {
 				if max(r.base, w.Base) >= min(r.next, w.Next) || r.missing() || segment.longer.Load() {
 					continue
@@ -250,7 +214,10 @@ func (s *Sort) Commit() (checkpoint bool, err error) {
 				return false, l.files.fail(err)
 			}
 		}
-		l.preloadIndex(c.segment)
+		// The index is loaded here, so that the owner need not wait if it has to be rebuilt.
+		if sp, found := l.View().spanOf(c.segment); found {
+			_, _ = sp.indexes() // readers that need the index get the error
+		}
 		if s.Cold {
 			vfs.EvictRange(c.file.file, c.from, c.to-c.from)
 		}
@@ -260,14 +227,6 @@ func (s *Sort) Commit() (checkpoint bool, err error) {
 		return false, err
 	}
 	return checkpoint, rest.flushSegments()
-}
-
-// preloadIndex loads the index of a segment without holding up the owner. That rebuilds the index if an
-// earlier process did not write its files.
-func (l *Log) preloadIndex(s *Segment) {
-	if sp, found := l.spanOf(s); found {
-		_, _ = sp.indexes() // readers that need the index get the error
-	}
 }
 
 // dropRanges removes the copied ranges from their segments, and captures what remains to be written.
@@ -280,30 +239,30 @@ func (s *Sort) dropRanges() (rest *capture, checkpoint bool, err error) {
 	}
 	sorted := map[*Segment]bool{}
 	for _, c := range s.copies {
-		if c.segment.base < l.segments[0].base || c.segment.diverged != c.diverged || c.file.orphaned.Load() {
+		if c.segment.base < l.local.segments[0].base || c.segment.diverged != c.diverged || c.file.orphaned.Load() {
 			continue // the segment is deleted, or its file is replaced by another one
 		}
 		c.segment.setSharedRanges(c.segment.sharedRanges().without(c.sharedRange))
 		c.segment.trimSharedDamage()
 		sorted[c.segment] = true
-		if c.segment != l.last() && len(c.segment.sharedRanges()) == 0 {
+		if c.segment != l.local.last() && len(c.segment.sharedRanges()) == 0 {
 			l.files.manifestWanted.Add(1)
 		}
 	}
-	if sorted[l.last()] {
-		_ = l.load() // so that its index files can catch up; the next append reports an error
+	if sorted[l.local.last()] {
+		_ = l.local.load(l.View()) // so that its index files can catch up; the next append reports an error
 	}
 	l.publish()
 	rest = &capture{files: l.files}
-	for _, segment := range l.segments {
-		if sorted[segment] || l.indexLags(segment) {
-			captured := l.captureSegment(segment)
+	for _, segment := range l.local.segments {
+		if sorted[segment] || l.local.indexLags(segment) {
+			captured := l.local.captureSegment(segment, l.config.indexLag)
 			captured.lazy = false
 			rest.segments = append(rest.segments, captured)
 		}
 	}
-	l.captureManifest(rest)
-	return rest, len(sorted) > 0 || len(l.retired) > 0, nil
+	l.local.captureManifest(rest)
+	return rest, len(sorted) > 0 || len(l.local.retired) > 0, nil
 }
 
 // Close gives up the copies that are not committed. The Sort may go on with the next batches.

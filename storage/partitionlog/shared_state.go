@@ -3,7 +3,6 @@ package partitionlog
 import (
 	"encoding/binary"
 	"errors"
-	"path"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/sharedlog"
@@ -135,20 +134,6 @@ type StateInfo struct {
 func DescribeState(checkpoint State) StateInfo {
 	s, _ := decodeState(checkpoint)
 	return StateInfo{s.shared.used(), s.shared.name, s.shared.topicID, s.evictTo > s.start, s.end}
-}
-
-// captureShared returns the shared ranges of the log, and describes the closed segments that have any.
-func (l *Log) captureShared() sharedState {
-	state := sharedState{topicID: l.config.TopicID, name: path.Base(l.files.dir)}
-	state.erased = l.segments[0].erasureAnnounced
-	for i, s := range l.segments {
-		ranges := s.sharedRanges()
-		state.ranges = append(state.ranges, ranges...)
-		if info := s.info.Load(); info != nil && len(ranges) > 0 {
-			state.closed = append(state.closed, manifestEntry{s.base, l.segments[i+1].base, *info})
-		}
-	}
-	return state
 }
 
 // findShared sets the addresses of the ranges of the state, and splits off the parts that are missing.

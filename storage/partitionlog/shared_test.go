@@ -57,14 +57,14 @@ func TestAppendsAndCheckpointsOfAnAttachedLogTouchNoFile(t *testing.T) {
 			t.Errorf("%s: got %d segments and the operations %+v", when, r.log.View().Segments(), touched)
 		}
 		r.sortAll()
-		for sorted := r.log.last(); r.log.last() == sorted; { // closing a segment that has a file looks at it
+		for sorted := r.log.local.last(); r.log.local.last() == sorted; { // closing a segment that has a file looks at it
 			produce(1)
 		}
 	}
-	want := encodeInlineProducers(r.log.producers)
+	want := encodeInlineProducers(r.log.producers.table)
 	must(t, r.crash())
 	must(t, r.compareBatches(r.log.View(), 0))
-	if got := encodeInlineProducers(r.log.producers); !bytes.Equal(got, want) {
+	if got := encodeInlineProducers(r.log.producers.table); !bytes.Equal(got, want) {
 		t.Errorf("got the producers %x, want %x", got, want)
 	}
 }
@@ -106,7 +106,7 @@ func TestLargeProducerTableLeavesTheState(t *testing.T) {
 		r.checkpointNow()
 		must(t, r.crash())
 		inFile := r.log.files.snapshot.Load() != nil
-		if got := r.log.producers.Len(); got != want || inFile != (want > maxInlineProducers) {
+		if got := r.log.producers.table.Len(); got != want || inFile != (want > maxInlineProducers) {
 			t.Errorf("got %d producers, want %d; in a file: %t", got, want, inFile)
 		}
 	}
@@ -123,11 +123,11 @@ func TestLargeActiveIndexesRollOverTheBudget(t *testing.T) {
 	for i := range protocol.Offset(300) {
 		busy.produce(sentAt(i, 1))
 		busy.checkpointNow()
-		if busy.log.indexOverBudget() {
+		if busy.log.local.shard.indexOverBudget() {
 			quiet.produce(sentAt(quiet.log.View().End(), 1))
 			quiet.checkpointNow()
 		}
-		if got := len(busy.log.active.offsets) + len(busy.log.active.times); got > share+20 {
+		if got := len(busy.log.local.active.offsets) + len(busy.log.local.active.times); got > share+20 {
 			t.Fatalf("the active index has %d bytes, want at most one batch more than %d", got, share)
 		}
 	}
@@ -150,7 +150,7 @@ func TestOnlyAQuietCompactedLogLeavesItsBatchesToTheSorter(t *testing.T) {
 			record := batch.Record{Key: []byte("a"), Value: make([]byte, 32<<10)}
 			r.produce(batch.Build(batch.Options{BaseOffset: r.log.View().End()}, record))
 		}
-		for _, part := range r.log.captureShared().ranges {
+		for _, part := range r.log.local.captureShared().ranges {
 			sharedBytes += part.to - part.from
 		}
 		return sharedBytes

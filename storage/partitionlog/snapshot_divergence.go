@@ -24,21 +24,21 @@ import (
 // open keep it; those that open one get a newer view (files.outdated).
 
 // maybeDiverge calls diverge if the files hold a different batch where b is about to be appended.
-func (l *Log) maybeDiverge(b batch.Batch) error {
-	if !l.replay.pending(l) {
+func (l *localLog) maybeDiverge(b batch.Batch, end protocol.Offset) error {
+	if !l.replaying() {
 		return nil
 	}
 	same, err := l.matchesFile(b)
 	if same || err != nil {
 		return err
 	}
-	return l.diverge()
+	return l.diverge(end)
 }
 
 // matchesFile reports whether b is compatible with what the file already holds at the end of the log. A
 // leader epoch has only one batch with a given base offset, so a different batch of the same epoch is a
 // compacted form. A hole, where the batches stayed in the shared log, does not show which form they had.
-func (l *Log) matchesFile(b batch.Batch) (bool, error) {
+func (l *localLog) matchesFile(b batch.Batch) (bool, error) {
 	h, err := l.last().acquire()
 	if vfs.IsNotExist(err) {
 		return true, nil
@@ -65,26 +65,26 @@ func (l *Log) matchesFile(b batch.Batch) (bool, error) {
 
 // diverge stops the replay of the old files. If the active segment's file continues beyond the end of the
 // log, it closes that segment and starts a new one.
-func (l *Log) diverge() error {
+func (l *localLog) diverge(end protocol.Offset) error {
 	s, longer := l.last(), l.replay.size > l.active.size
 	if err := l.leaveReplay(); err != nil {
 		return err
 	}
 	if l.active.size == 0 {
 		s.closeFile()
-		l.segments = append(slices.Clone(l.segments[:len(l.segments)-1]), newSegment(l.files, l.end))
-		return removeSegmentFiles(l.files, l.end)
+		l.segments = append(slices.Clone(l.segments[:len(l.segments)-1]), newSegment(l.files, end))
+		return removeSegmentFiles(l.files, end)
 	}
 	if !longer {
 		return nil
 	}
 	l.keepLonger()
-	return l.seal()
+	return l.seal(end)
 }
 
 // keepLonger postpones the shortening of the active segment's file, which is about to be closed, until the
 // next flush.
-func (l *Log) keepLonger() {
+func (l *localLog) keepLonger() {
 	s := l.last()
 	s.longer.Store(true)
 	s.diverged = true
@@ -92,8 +92,8 @@ func (l *Log) keepLonger() {
 }
 
 // leaveReplay gives up repeating the files beyond the active segment.
-func (l *Log) leaveReplay() error {
-	if !l.replay.pending(l) {
+func (l *localLog) leaveReplay() error {
+	if !l.replaying() {
 		return nil
 	}
 	l.files.markObsolete(l.replay.bases...)

@@ -111,7 +111,7 @@ func (w *interrupted) check(t *testing.T, state State) {
 	if n := w.log.View().Segments(); logs > n || logs < n-1 { // the active one may have no file yet
 		t.Errorf("got %v for %d segments", names, n)
 	}
-	for _, s := range w.log.segments[:len(w.log.segments)-1] {
+	for _, s := range w.log.local.segments[:len(w.log.local.segments)-1] {
 		if file, err := w.fs.Stat(s.Name()); err != nil || file.Size != s.info.Load().size {
 			t.Errorf("%s has %d bytes, want %d, %v", s.Name(), file.Size, s.info.Load().size, err)
 		}
@@ -189,7 +189,7 @@ func TestAFullDiskDoesNotKeepALongFile(t *testing.T) {
 	copyChunks(t, w.log, w.leader, 3)
 	space, err := w.fs.Free("/")
 	must(t, err)
-	s := w.log.segments[0]
+	s := w.log.local.segments[0]
 	if !s.longer.Load() {
 		t.Fatal("the first segment ends where its file does")
 	}

@@ -48,6 +48,8 @@ func (r futureID) other() futureID {
 }
 
 // futureLog is the state of a full re-replication.
+//
+// Invariant: a new future log never gets the directory that the last State may name.
 type futureLog struct {
 	before *View // of the current log when the future log began
 
@@ -72,37 +74,41 @@ func (l *Log) maybeStartFuture(chunk []byte) error {
 	if err := l.checkReplaceable(&h); err != nil {
 		return err
 	}
-	r := &l.futureLog
-	l.abortFuture()
-	r.number, r.end, r.before = r.last.other(), h.end, l.View()
-	dir := r.number.dir(l.files.dir)
-	if err := removeIfPresent(l.files.fs, dir); err != nil {
-		return l.files.fail(err)
-	}
-	config := l.config
-	config.shared = nil // all its batches come from the transfer
-	r.log, err = Open(l.files.fs, dir, config, nil, Boot)
-	if err != nil {
+	if err := l.futureLog.start(l.files, l.config, l.View(), h.end); err != nil {
 		return l.files.fail(err)
 	}
 	return nil
 }
 
-// abortFuture closes the future log, if there is one. The next re-replication, or Open, deletes its
-// directory.
-func (l *Log) abortFuture() {
-	if l.futureLog.log == nil {
-		return
-	}
-	l.futureLog.log.abandon()
-	l.futureLog.log, l.futureLog.before = nil, nil
+// start opens an empty future log beside the current one, which v shows. end is that of the sender's log.
+func (r *futureLog) start(f *files, c Config, v *View, end protocol.Offset) (err error) {
+	r.abort()
+	r.number, r.end, r.before = r.last.other(), end, v
+	r.log, err = r.number.open(f.fs, f.dir, c)
+	return err
 }
 
-// dropStaleFuture deletes the future log if the checkpoint s shows that the current log has overtaken it. No
+// open returns an empty log in the directory of r, whose earlier content it deletes.
+func (r futureID) open(fs vfs.FS, dir string, c Config) (*Log, error) {
+	if err := removeIfPresent(fs, r.dir(dir)); err != nil {
+		return nil, err
+	}
+	c.shared = nil // all its batches come from the transfer
+	return Open(fs, r.dir(dir), c, nil, Boot)
+}
+
+// abort closes the future log, if there is one. The next re-replication, or Open, deletes its directory.
+func (r *futureLog) abort() {
+	if r.log != nil {
+		r.log.abandon()
+		r.log, r.before = nil, nil
+	}
+}
+
+// dropStale deletes the future log if the checkpoint s shows that the current log has overtaken it. No
 // State of the future log can follow such a checkpoint. An incomplete one also goes once the current log has
 // caught up by itself or is trimmed, so that it does not keep deleted records of an idle partition.
-func (l *Log) dropStaleFuture(s *state) error {
-	r := &l.futureLog
+func (r *futureLog) dropStale(s *state, f *files) error {
 	if r.log == nil || s.end < r.end {
 		return nil
 	}
@@ -110,9 +116,9 @@ func (l *Log) dropStaleFuture(s *state) error {
 	if s.end == r.end && (r.whole != 0 || !changed) {
 		return nil
 	}
-	l.abortFuture()
+	r.abort()
 	r.whole = 0
-	return removeFutures(l.files.fs, l.files.dir)
+	return removeFutures(f.fs, f.dir)
 }
 
 // abandon closes a log whose directory is about to get another name, or to go.
@@ -121,19 +127,18 @@ func (l *Log) abandon() {
 	defer l.mu.Unlock()
 	l.files.disown(true)
 	l.closed = true
-	for _, s := range slices.Concat(l.retired, l.segments) {
+	for _, s := range slices.Concat(l.local.retired, l.local.segments) {
 		s.closeFile()
 		s.dropIndex()
 	}
 }
 
-// restoredFuture calls Restored on the future log, and returns a State that names its directory.
-func (l *Log) restoredFuture() (State, error) {
-	r := &l.futureLog
+// restored calls Restored on the future log, and returns a State that names its directory.
+func (r *futureLog) restored(f *files) (State, error) {
 	copied, err := r.log.Restored()
 	if err != nil {
 		if !errors.Is(err, ErrBadSnapshot) {
-			err = l.files.fail(err)
+			err = f.fail(err)
 		}
 		return nil, err
 	}
@@ -159,12 +164,12 @@ func (l *Log) PromoteFuture(checkpoint State) (*Log, error) {
 	if err := l.usable(); err != nil {
 		return l, err
 	}
-	l.abortFuture()
+	l.futureLog.abort()
 	flushing := l.files.flushing()
 	flushing.Lock()
 	defer flushing.Unlock()
 	_ = l.files.fail(ErrClosed) // a flush that was captured before must not write into the other directory
-	all := slices.Concat(l.retired, l.segments)
+	all := slices.Concat(l.local.retired, l.local.segments)
 	for _, s := range all {
 		// Readers that open one of them wait until there is a view without them.
 		s.opening.Lock()

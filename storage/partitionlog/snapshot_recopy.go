@@ -50,7 +50,7 @@ func NewShardCopy(fs vfs.FS, dir string, c Config) *Recopy {
 func BeginRecopy(l *Log) *Recopy {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.abortFuture()
+	l.futureLog.abort()
 	l.futureLog.whole = 0
 	return &Recopy{
 		fs: l.files.fs, dir: l.files.dir, config: l.config, number: l.futureLog.opened.other(), damaged: l,
@@ -81,7 +81,7 @@ func (r *Recopy) have() have {
 	h := have{topicID: r.config.TopicID, epoch: protocol.NoLeaderEpoch}
 	if r.log != nil {
 		h = r.log.have()
-		if len(r.log.open) == 0 { // The sender may have purged the marker of an open transaction.
+		if len(r.log.producers.open) == 0 { // The sender may have purged the marker of an open transaction.
 			h.compacted = r.compacted
 		}
 	}
@@ -141,12 +141,9 @@ func (r *Recopy) begin(kind byte, body []byte) error {
 	if err != nil || r.log != nil && !h.full && h.from <= r.log.end {
 		return err
 	}
-	if err := r.Discard(); err != nil {
-		return err
-	}
-	config := r.config
-	config.shared, r.compacted = nil, beyondAll
-	r.log, err = Open(r.fs, r.number.dir(r.dir), config, nil, Boot)
+	r.Close()
+	r.compacted = beyondAll
+	r.log, err = r.number.open(r.fs, r.dir, r.config)
 	return err
 }
 
@@ -213,7 +210,7 @@ func (r *Recopy) takeRest(limit int) (complete bool, err error) {
 			limit -= len(chunk)
 		}
 	}
-	return false, r.log.syncRestored()
+	return false, r.log.local.syncRestored(r.log.config.indexLag)
 }
 
 // keepForeign sets the old directory aside if it names another topic, since a promotion would delete it.

@@ -3,7 +3,6 @@ package partitionlog
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -23,20 +22,11 @@ import (
 //
 // All batches in the sender's log are committed, so each chunk is valid as soon as it arrives: readers see
 // its batches, a checkpoint may include them, and they stay if the transfer is interrupted. Only the producer
-// table must arrive whole; Log.producersEnd says up to which offset it is current.
+// table must arrive whole; producerTracker.end says up to which offset it is current.
 //
 // A log that starts over keeps its old files, retired, until a checkpoint after that is in the write-ahead
 // log. Its new segments have higher offsets than all old ones, so a Boot from the checkpoint before removes
 // them.
-
-// restore is the receiver's state of a snapshot transfer in progress.
-type restore struct {
-	header        header
-	next          protocol.Offset // of the next batch of the source
-	table         []byte          // the received part of the producer snapshot
-	producers     *Producers      // the whole table; nil until it has come
-	unsyncedBytes int             // bytes appended since the segments were synced
-}
 
 // restoreSyncBytes is how many bytes are received between two fsyncs. A single fsync at the end would keep
 // the disk, and so the WAL, busy for as long as it takes to write gigabytes.
@@ -87,7 +77,7 @@ func (l *Log) restore(chunk []byte, first bool) error {
 	case kind == chunkBatches && r.table == nil:
 		return l.restoreBatches(body)
 	case kind == chunkProducers && r.producers == nil:
-		return l.restoreProducers(body)
+		return r.takeProducers(body, l.config.MaxProducers)
 	default:
 		return snapshotError("a chunk of kind %d comes in the wrong place", kind)
 	}
@@ -118,11 +108,13 @@ func (l *Log) beginRestore(kind byte, body []byte) error {
 			return l.files.fail(err)
 		}
 	}
-	if err := l.notePurged(h.purged); err != nil {
+	if err := l.files.notePurged(h.purged); err != nil {
 		return err
 	}
-	if err := l.noteReceived(&h); err != nil {
-		return err
+	if l.config.Compact && h.end > l.end {
+		if err := l.files.noteReceived(h.end); err != nil {
+			return err
+		}
 	}
 	l.restoring = &restore{header: h, next: h.from}
 	if l.remote != nil {
@@ -146,18 +138,11 @@ func (l *Log) checkHeader(kind byte, body []byte) (header, error) {
 
 // reset makes the log start over, empty, at an offset beyond its end. epoch is that of the next record.
 func (l *Log) reset(base protocol.Offset, epoch protocol.LeaderEpoch) error {
-	if err := l.leaveReplay(); err != nil {
+	if err := l.local.reset(base); err != nil {
 		return err
 	}
-	if err := l.files.removeObsoleteAt(base); err != nil {
-		return err
-	}
-	l.retired = append(l.retired, l.segments...)
-	l.segments = []*Segment{newSegment(l.files, base)}
-	l.unsynced, l.sealed, l.tail = nil, 0, nil
-	l.active, l.loaded = newIndexBuilder(base), true
 	l.start, l.end = base, base
-	l.epochs, l.open = nil, nil
+	l.epochs, l.producers.open = nil, nil
 	if epoch != protocol.NoLeaderEpoch {
 		l.epochs = epochs{{epoch, base}}
 	}
@@ -165,20 +150,15 @@ func (l *Log) reset(base protocol.Offset, epoch protocol.LeaderEpoch) error {
 	return nil
 }
 
-// beginsInside reports whether the log is empty and starts in the middle of b. Transfers begin with a whole
-// batch, but a sender of an older version may begin inside a filler, whose offsets other replicas still have
-// as batches.
-func (l *Log) beginsInside(b batch.Batch) bool {
-	return l.active.size == 0 && l.start == l.end && len(l.segments) == 1 &&
-		b.BaseOffset() < l.end && b.NextOffset() > l.end
+func (l *Log) logEnd() logEnd {
+	return logEnd{l.end, l.epochs, l.local.active.size == 0 && l.start == l.end && len(l.local.segments) == 1}
 }
 
 // beginWith moves the start of an empty log back to the base offset of b, until b is appended. See
-// beginsInside.
+// logEnd.isInside.
 func (l *Log) beginWith(b batch.Batch) {
 	base := b.BaseOffset()
-	l.segments = []*Segment{newSegment(l.files, base)}
-	l.active, l.loaded = newIndexBuilder(base), true
+	l.local.beginAt(base)
 	l.start, l.end, l.epochs = base, base, nil
 }
 
@@ -198,12 +178,9 @@ func (l *Log) followStart() error {
 // restoreBatches appends the batches that the log does not have yet.
 func (l *Log) restoreBatches(body []byte) error {
 	r := l.restoring
-	missing, err := l.missing(body)
-	if err != nil {
+	missing, err := r.missing(body, l.logEnd())
+	if err != nil || len(missing) == 0 {
 		return err
-	}
-	if len(missing) == 0 {
-		return nil
 	}
 	if err := l.append(missing, true); err != nil {
 		return err
@@ -215,84 +192,7 @@ func (l *Log) restoreBatches(body []byte) error {
 		return err
 	}
 	r.unsyncedBytes = 0
-	return l.syncRestored()
-}
-
-// missing validates all batches of a chunk, before any is appended, and returns those that the log lacks.
-func (l *Log) missing(body []byte) ([]batch.Batch, error) {
-	r := l.restoring
-	var missing []batch.Batch
-	next := r.next
-	for len(body) > 0 {
-		h, ok := batch.PeekHeader(body)
-		if !ok || h.Size > len(body) {
-			return nil, snapshotError("no whole batch at %d", next)
-		}
-		b := batch.Batch(body[:h.Size:h.Size])
-		body = body[h.Size:]
-		switch epoch := r.header.epochAt(h.BaseOffset); {
-		case h.BaseOffset != next:
-			return nil, snapshotError("got base offset %d, want %d", h.BaseOffset, next)
-		case h.NextOffset() > r.header.end:
-			return nil, snapshotError("got last offset %d in a log that ends at %d", h.LastOffset, r.header.end)
-		case h.LeaderEpoch != epoch:
-			return nil, snapshotError("got leader epoch %d at %d, want %d", h.LeaderEpoch, h.BaseOffset, epoch)
-		case !b.VerifyCRC():
-			return nil, snapshotError("the batch at %d fails its checksum", h.BaseOffset)
-		}
-		next = h.NextOffset()
-		if next <= l.end {
-			continue
-		}
-		if h.BaseOffset < l.end && h.IsFiller() {
-			fillFrom(b, l.end)
-			h.BaseOffset = l.end
-		}
-		if h.BaseOffset < l.end && !l.beginsInside(b) || h.LeaderEpoch < l.epochs.latest() {
-			return nil, snapshotError("offsets %d to %d of epoch %d do not continue a log that ends at %d in epoch %d",
-				h.BaseOffset, h.LastOffset, h.LeaderEpoch, l.end, l.epochs.latest())
-		}
-		missing = append(missing, b)
-	}
-	r.next = next
-	return missing, nil
-}
-
-// syncRestored syncs the appended data, which a flush would have to do anyway.
-func (l *Log) syncRestored() error {
-	flushing := l.files.flushing()
-	flushing.Lock()
-	defer flushing.Unlock()
-	for _, s := range l.unsynced {
-		one := l.captureSegment(s)
-		if err := one.flush(); err != nil {
-			return l.files.fail(err)
-		}
-	}
-	return nil
-}
-
-// restoreProducers takes a part of the producer table.
-func (l *Log) restoreProducers(body []byte) error {
-	r := l.restoring
-	switch {
-	case r.next < r.header.end:
-		return snapshotError("it ends at %d instead of %d", r.next, r.header.end)
-	case len(body) == 0 || body[0] > 1:
-		return snapshotError("a part of a producer table that is none")
-	case len(r.table)+len(body) > maxSnapshotBytes:
-		return snapshotError("a producer table of more than %d bytes", maxSnapshotBytes)
-	}
-	r.table = append(r.table, body[1:]...)
-	if body[0] == 0 {
-		return nil
-	}
-	table, err := parseSnapshot(r.table, l.config.MaxProducers)
-	if err != nil {
-		return snapshotError("%v", err)
-	}
-	r.producers, r.table = table, r.table[:0:0]
-	return nil
+	return l.local.syncRestored(l.config.indexLag)
 }
 
 // Restored completes a snapshot transfer after its last chunk. It installs the producer table, makes the log
@@ -300,7 +200,7 @@ func (l *Log) restoreProducers(body []byte) error {
 // ErrBadSnapshot.
 func (l *Log) Restored() (State, error) {
 	if l.futureLog.log != nil {
-		return l.restoredFuture()
+		return l.futureLog.restored(l.files)
 	}
 	flush, err := l.restored()
 	if err != nil {
@@ -315,7 +215,7 @@ func (l *Log) SnapshotSettled() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.installing = false
-	l.askSorter()
+	l.local.shard.askSorter()
 }
 
 // restored does the part of Restored that needs the lock, and returns the flush function.
@@ -330,10 +230,7 @@ func (l *Log) restored() (flush func() (State, error), err error) {
 		return nil, fmt.Errorf("restore %s: %w", l.files.dir, snapshotError("its last chunks are missing"))
 	}
 	l.restoring = nil
-	if l.producersEnd <= r.header.producersEnd {
-		r.producers.version = l.producers.version + 1 // no snapshot of the old table may pass for this one
-		l.producers, l.producersEnd = r.producers, r.header.producersEnd
-	}
+	l.producers.install(r.producers, r.header.producersEnd)
 	if r.header.remote != nil {
 		l.remote = l.remote.newer(r.header.remote)
 		if err := l.evict(r.header.evictTo); err != nil {
@@ -351,7 +248,7 @@ func (l *Log) restored() (flush func() (State, error), err error) {
 func (l *Log) Repeat(batches []batch.Batch) (rest []batch.Batch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for len(batches) > 0 && batches[0].BaseOffset() < l.end && !l.beginsInside(batches[0]) {
+	for len(batches) > 0 && batches[0].BaseOffset() < l.end && !l.logEnd().isInside(batches[0]) {
 		l.repeat(batches[0])
 		batches = batches[1:]
 	}
@@ -365,27 +262,21 @@ func (l *Log) repeat(b batch.Batch) {
 	if next > l.start {
 		epoch = l.epochs.at(max(base, l.start))
 	}
-	if next > l.end || epoch != b.LeaderEpoch() || base > l.producersEnd {
+	if next > l.end || epoch != b.LeaderEpoch() || base > l.producers.end {
 		panic(fmt.Sprintf("BUG: got offsets %d to %d of epoch %d again, want what is in a log from %d to %d "+
 			"(epoch %d there, producers up to %d)",
-			base, next-1, b.LeaderEpoch(), l.start, l.end, epoch, l.producersEnd))
+			base, next-1, b.LeaderEpoch(), l.start, l.end, epoch, l.producers.end))
 	}
-	if base == l.producersEnd {
-		l.producers.Update(b)
-		l.producersEnd = next
-	}
+	l.producers.update(b)
 }
 
-// settleOpen takes over the open transactions of a producer table that has reached the end of the log. Those
-// that were followed meanwhile are the same, except if the log started over in the middle of one.
+// settleOpen publishes the open transactions of a producer table that has caught up.
 func (l *Log) settleOpen() {
-	if l.Behind() || slices.Equal(l.open, l.producers.open) {
-		return
+	if l.producers.settle(l.end) {
+		l.publish()
 	}
-	l.open = l.producers.open
-	l.publish()
 }
 
 // Behind reports whether the producer table lags behind the end of the log; see Repeat. A leader needs a
 // current table.
-func (l *Log) Behind() bool { return l.producersEnd < l.end }
+func (l *Log) Behind() bool { return l.producers.end < l.end }

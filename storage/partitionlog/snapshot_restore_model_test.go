@@ -217,7 +217,7 @@ func (r *replica) apply(n int) error {
 	for ; n > 0 && r.applied < len(r.commands); n-- {
 		c := r.commands[r.applied]
 		if c.expire != 0 {
-			if behind := r.log.producersEnd > c.at; behind && r.log.ExpireProducers(c.at, c.expire) > 0 {
+			if behind := r.log.producers.end > c.at; behind && r.log.ExpireProducers(c.at, c.expire) > 0 {
 				return errors.New("a log that is ahead let producers expire")
 			}
 			r.log.ExpireProducers(c.at, c.expire)
@@ -451,8 +451,8 @@ func (r *replica) compare() error {
 	if start, end := r.least(r.applied); v.Start() < start || v.End() < end {
 		return fmt.Errorf("got %d to %d, want at least %d to %d", v.Start(), v.End(), start, end)
 	}
-	if !r.isTable(r.log.producers, r.log.producersEnd) {
-		return fmt.Errorf("the producer table is not that of the batches below %d", r.log.producersEnd)
+	if !r.isTable(r.log.producers.table, r.log.producers.end) {
+		return fmt.Errorf("the producer table is not that of the batches below %d", r.log.producers.end)
 	}
 	if r.rng.IntN(3) > 0 {
 		return nil
@@ -555,7 +555,7 @@ func (r *replica) compareFiles() error {
 		return err
 	}
 	var want []string
-	for _, s := range r.log.segments {
+	for _, s := range r.log.local.segments {
 		want = append(want, fileName(s.base, suffixLog))
 	}
 	for _, name := range names {

@@ -58,7 +58,7 @@ func same(t testing.TB, got, want *Log) {
 		t.Fatalf("got %d to %d, epochs %v, behind %v, want %d to %d, %v",
 			g.Start(), g.End(), got.epochs, got.Behind(), w.Start(), w.End(), want.epochs)
 	}
-	if !bytes.Equal(encodeSnapshot(got.producers), encodeSnapshot(want.producers)) {
+	if !bytes.Equal(encodeSnapshot(got.producers.table), encodeSnapshot(want.producers.table)) {
 		t.Error("the producer tables differ")
 	}
 	a, err := readAll(g, g.Start(), 500)
@@ -211,13 +211,13 @@ func TestSnapshotOfATableThatIsBehindStays(t *testing.T) {
 	_, err = flush()
 	must(t, err)
 	l = openLog(t, fs.DurableClone(), smallConfig(), state, Boot)
-	if l.producers.Len() != 1 || !l.Behind() || l.View().End() != 12 {
+	if l.producers.table.Len() != 1 || !l.Behind() || l.View().End() != 12 {
 		t.Errorf("got %d producers of a log that ends at %d, want the one of the checkpoint",
-			l.producers.Len(), l.View().End())
+			l.producers.table.Len(), l.View().End())
 	}
 	l.Repeat(entries[1:])
-	if l.Behind() || l.producers.Len() != 6 {
-		t.Errorf("got %d producers, behind %v, want all 6", l.producers.Len(), l.Behind())
+	if l.Behind() || l.producers.table.Len() != 6 {
+		t.Errorf("got %d producers, behind %v, want all 6", l.producers.table.Len(), l.Behind())
 	}
 }
 
@@ -244,8 +244,8 @@ func TestRebuiltLogThatBeginsAnewLeavesNothingBehind(t *testing.T) {
 	names, err := fs.List(testDir)
 	must(t, err)
 	for _, name := range names {
-		if offset, suffix, _ := parseName(name); suffix == suffixLog && offset < l.segments[0].base {
-			t.Errorf("%s is still there, the log begins at %d", name, l.segments[0].base)
+		if offset, suffix, _ := parseName(name); suffix == suffixLog && offset < l.local.segments[0].base {
+			t.Errorf("%s is still there, the log begins at %d", name, l.local.segments[0].base)
 		}
 	}
 }

@@ -43,9 +43,10 @@ func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 	if err := l.usable(); err != nil {
 		return nil, err
 	}
-	s := &SnapshotSource{log: l, view: l.View(), producers: l.producers.Clone(), limit: maxChunkBytes}
+	s := &SnapshotSource{files: l.files, view: l.View(), limit: maxChunkBytes}
+	s.producers = l.producers.table.Clone()
 	s.header = header{
-		topicID: l.config.TopicID, start: l.start, end: l.end, producersEnd: l.producersEnd, epochs: l.epochs,
+		topicID: l.config.TopicID, start: l.start, end: l.end, producersEnd: l.producers.end, epochs: l.epochs,
 		purged: l.files.purge.purged(), remote: l.remote, evictTo: l.eviction.allowed,
 	}
 	s.next = l.start
@@ -74,7 +75,7 @@ func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 // SnapshotSource produces the chunks of a snapshot transfer: a header, the batches, and the producer table.
 // It is not safe for concurrent use.
 type SnapshotSource struct {
-	log       *Log
+	files     *files
 	view      *View // nil once it is closed
 	header    header
 	producers *Producers
@@ -148,7 +149,7 @@ func (s *SnapshotSource) Close() {
 	if s.purge != nil {
 		s.purge.sources.Add(-1)
 	}
-	s.log, s.view, s.producers, s.table, s.purge = nil, nil, nil, nil, nil
+	s.files, s.view, s.producers, s.table, s.purge = nil, nil, nil, nil, nil
 }
 
 // first returns the header chunk. If the log start lies inside the first batch, the transfer begins at the
@@ -193,7 +194,7 @@ func (s *SnapshotSource) batches() ([]byte, error) {
 		return nil, errPurged
 	}
 	fillFrom(body, s.want)
-	whole, mapped := 0, s.log.mappedForCopies()
+	whole, mapped := 0, s.files.mappedForCopies()
 	for whole < len(body) {
 		h, ok := batch.PeekHeader(body[whole:])
 		if !ok || h.Size > len(body)-whole {

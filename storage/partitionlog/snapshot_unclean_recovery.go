@@ -39,16 +39,10 @@ const followBytes = 1 << 20
 // producers wrote before the log start remains unknown. No append may run concurrently.
 func (l *Log) FollowProducers() error {
 	l.mu.Lock()
-	from := max(l.producersEnd, l.start)
+	from := max(l.producers.end, l.start)
 	l.mu.Unlock()
 	for view := l.View(); from < view.End(); {
-		r, err := view.Read(from, followBytes, true)
-		if err != nil {
-			return fmt.Errorf("read producers of %s from %d: %w", l.files.dir, from, err)
-		}
-		data := make([]byte, r.Length)
-		_, err = r.ReadAt(data, 0)
-		r.Release()
+		data, err := regionBytes(view.Read(from, followBytes, true))
 		if err != nil {
 			return fmt.Errorf("read producers of %s from %d: %w", l.files.dir, from, err)
 		}
@@ -65,15 +59,7 @@ func (l *Log) FollowProducers() error {
 func (l *Log) followBatches(data []byte, from protocol.Offset) protocol.Offset {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for {
-		h, ok := batch.PeekHeader(data)
-		if !ok || h.Size > len(data) {
-			break
-		}
-		l.producers.Update(batch.Batch(data[:h.Size:h.Size]))
-		from, data = h.NextOffset(), data[h.Size:]
-	}
-	l.producersEnd = max(l.producersEnd, from)
+	next := l.producers.updateAll(data, from)
 	l.settleOpen()
-	return from
+	return next
 }

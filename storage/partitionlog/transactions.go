@@ -68,6 +68,14 @@ func (o *openTransactions) follow(h *batch.Header, kind int16) (e abortedEntry, 
 	return e, h.IsControl() && open && kind == markerAbort
 }
 
+// followBatch is follow for any whole batch.
+func (o *openTransactions) followBatch(b batch.Batch) (e abortedEntry, aborted bool) {
+	if !b.IsTransactional() {
+		return e, false
+	}
+	return o.follow(new(b.Header()), markerOf(b))
+}
+
 // stable returns the offset before which no transaction is open, in a log that goes from start to end.
 func (o openTransactions) stable(start, end protocol.Offset) protocol.Offset {
 	if len(o) == 0 {

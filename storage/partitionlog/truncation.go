@@ -37,7 +37,7 @@ func (t *Truncation) stable() protocol.Offset {
 }
 
 // HoldCompaction keeps compaction below the offset that limit returns at the beginning of each pass.
-func HoldCompaction(l *Log, limit func() protocol.Offset) { l.hold.Store(&limit) }
+func HoldCompaction(l *Log, limit func() protocol.Offset) { l.limits.hold.Store(&limit) }
 
 // TruncationPoint returns the highest end, up to that of t, which keeps all records below it. The result
 // stays true only if HoldCompaction has stopped compaction, and no more is evicted.
@@ -51,7 +51,7 @@ func TruncationPoint(l *Log, t Truncation) protocol.Offset {
 	}
 	uploaded := v.remoteEndBelow(t.stable())
 	switch {
-	case max(mapped, l.passEnd) > max(t.stable(), v.Start()):
+	case max(mapped, l.limits.passEnd) > max(t.stable(), v.Start()):
 		return 0
 	case v.remote == nil || v.EvictionOffset() <= max(uploaded, v.Start()):
 		return t.End
@@ -98,10 +98,10 @@ func Truncated(l *Log, t Truncation) (State, error) {
 	s.producersEnd, s.open, s.snapshotOffset = s.end, nil, noOffset
 	s.shared.producers = encodeInlineProducers(producers)
 	s.shared.topicID, s.shared.name = l.config.TopicID, path.Base(l.files.dir) // A sorted log stores neither.
-	if err := l.cutRemote(&s, min(t.stable(), s.end)); err != nil {
+	if err := v.cutRemote(l.files, &s, min(t.stable(), s.end)); err != nil {
 		return nil, err
 	}
-	return s.encode(), l.cutProgress(&s)
+	return s.encode(), l.files.cutProgress(&s)
 }
 
 // cutSegments makes the segment with the last remaining record the active one of a state.
@@ -194,32 +194,32 @@ func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (
 }
 
 // cutRemote stores the next table of remote segments, without those beyond an offset.
-func (l *Log) cutRemote(s *state, stable protocol.Offset) error {
-	if l.remote == nil {
+func (v *View) cutRemote(f *files, s *state, stable protocol.Offset) error {
+	if v.remote == nil {
 		return nil
 	}
-	t := *l.remote
+	t := *v.remote
 	t.number, t.segments = t.number+1, t.segments[:t.reaching(stable)]
-	if t.end = l.View().remoteEndBelow(stable); len(t.segments) == 0 {
+	if t.end = v.remoteEndBelow(stable); len(t.segments) == 0 {
 		t.start, t.end, t.epochs = s.start, s.start, nil
 	}
 	t.adoptedEnd = min(t.adoptedEnd, s.end)
 	t.epochs = slices.DeleteFunc(slices.Clone(t.epochs), func(e epochStart) bool { return e.Start >= s.end })
 	s.remote, s.remoteStart, s.evictTo = t.number, t.start, min(s.evictTo, t.end)
-	return l.files.replaceDurably(remoteName(t.number), withChecksum(t.encode([]byte{remoteVersion})))
+	return f.replaceDurably(remoteName(t.number), withChecksum(t.encode([]byte{remoteVersion})))
 }
 
 // cutProgress keeps compaction from taking the records that will follow for clean ones.
-func (l *Log) cutProgress(s *state) error {
-	if protocol.Offset(l.files.received.Load()) > s.end {
-		if err := l.files.writeReceived(s.end); err != nil {
+func (f *files) cutProgress(s *state) error {
+	if protocol.Offset(f.received.Load()) > s.end {
+		if err := f.writeReceived(s.end); err != nil {
 			return err
 		}
 	}
-	was := l.CompactionState()
-	if was.Mapped == 0 && l.files.noted == nil {
+	was := f.compactionState()
+	if was.Mapped == 0 && f.noted == nil {
 		return nil
 	}
 	p := compactionProgress{compacted: min(was.Compacted, s.active.base), purged: min(was.Purged, s.end)}
-	return l.files.replaceDurably(nameProgress, p.encode())
+	return f.replaceDurably(nameProgress, p.encode())
 }

@@ -110,7 +110,7 @@ func (r *modelReplica) adoptTruncated(state State, end protocol.Offset) error {
 	if got, want := r.log.View().LastStable(), r.plain.View().LastStable(); got != want {
 		return fmt.Errorf("got the last stable offset %d after a truncation at %d, want %d", got, end, want)
 	}
-	r.plain.producers, r.plain.open = r.log.Producers(), r.log.open
+	r.plain.producers.table, r.plain.producers.open = r.log.Producers(), r.log.producers.open
 	if start == end { // The epochs of deleted records are forgotten.
 		r.plain.epochs = r.log.epochs
 	}

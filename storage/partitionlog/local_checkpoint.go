@@ -1,0 +1,121 @@
+package partitionlog
+
+import (
+	"path"
+	"slices"
+)
+
+// These methods tell a checkpoint, or a Sort, what the segments need to become durable.
+
+func (l *localLog) captureSegment(s *Segment, lag SegmentPosition) segmentCapture {
+	ranges := s.sharedRanges()
+	c := segmentCapture{segment: s, lazy: len(ranges) > 0, lag: lag}
+	if a := &l.active; s == l.last() {
+		c.size, c.inFile = a.size, ranges.fileBytes(a.size)
+		c.loaded, c.index, c.mark = a.loaded, a.indexes, a.current
+		return c
+	}
+	info := s.info.Load()
+	c.size, c.inFile, c.sealed = info.size, ranges.fileBytes(info.size), true
+	if x := s.index.Load(); x != nil && x.covers(info.mark) {
+		c.index, c.mark, c.loaded = x.indexes, info.mark, true
+	}
+	return c
+}
+
+// forgetSynced drops the closed segments that need nothing more and takes up those whose index files a
+// reader found damaged.
+func (l *localLog) forgetSynced() {
+	l.unsynced = slices.DeleteFunc(slices.Clone(l.unsynced), func(s *Segment) bool {
+		info := s.info.Load()
+		return info != nil && s.synced(info) && !s.rewriteIndex.Load() && !s.longer.Load()
+	})
+	for _, s := range l.segments {
+		if s.rewriteIndex.Load() && !slices.Contains(l.unsynced, s) {
+			l.unsynced = append(l.unsynced, s)
+		}
+	}
+}
+
+func (l *localLog) captureManifest(c *capture) {
+	c.wanted = l.files.manifestWanted.Load()
+	if c.wanted != l.files.manifestWritten.Load() {
+		c.manifest = l.manifest()
+	}
+}
+
+// manifest returns the manifest of the closed segments. The State describes those with shared ranges.
+func (l *localLog) manifest() []manifestEntry {
+	entries := make([]manifestEntry, 0, len(l.segments))
+	for i, s := range l.segments[:len(l.segments)-1] {
+		if info := s.info.Load(); info.known && len(s.sharedRanges()) == 0 {
+			entries = append(entries, manifestEntry{base: s.base, end: l.segments[i+1].base, sealedInfo: *info})
+		}
+	}
+	return entries
+}
+
+// flushManifest makes the manifest and all names durable. The caller holds the locks of derivedFile.rewrite.
+func (l *localLog) flushManifest() error {
+	c := &capture{files: l.files}
+	l.captureManifest(c)
+	if err := c.writeSegments(); err != nil {
+		return err
+	}
+	return c.syncDirectory()
+}
+
+// captureShared returns the shared ranges of the log, and describes the closed segments that have any.
+func (l *localLog) captureShared() sharedState {
+	state := sharedState{topicID: l.files.origin.TopicID, name: path.Base(l.files.dir)}
+	state.erased = l.segments[0].erasureAnnounced
+	for i, s := range l.segments {
+		ranges := s.sharedRanges()
+		state.ranges = append(state.ranges, ranges...)
+		if info := s.info.Load(); info != nil && len(ranges) > 0 {
+			state.closed = append(state.closed, manifestEntry{s.base, l.segments[i+1].base, *info})
+		}
+	}
+	return state
+}
+
+// syncRestored syncs the appended data, which a flush would have to do anyway.
+func (l *localLog) syncRestored(lag SegmentPosition) error {
+	flushing := l.files.flushing()
+	flushing.Lock()
+	defer flushing.Unlock()
+	for _, s := range l.unsynced {
+		captured := l.captureSegment(s, lag)
+		if err := captured.flush(); err != nil {
+			return l.files.fail(err)
+		}
+	}
+	return nil
+}
+
+// noteCheckpoint takes note of a durable State.
+func (l *localLog) noteCheckpoint(s *state) {
+	l.checkpointed, l.sortable = max(l.checkpointed, s.immutableBelow()), max(l.sortable, s.end)
+	l.segments[0].noteErasable(s)
+}
+
+// releaseIdle frees what an idle log does not need: the index entries that the files have by now, the
+// positions of recent batches and the file descriptors. It returns false if a flush still needs them.
+func (l *localLog) releaseIdle() bool {
+	l.forgetSynced()
+	s := l.last()
+	if n := len(l.unsynced); n > 1 || n == 1 && l.unsynced[0] != s {
+		return false
+	}
+	if s.rewriteIndex.Load() || s.logDurable.Load() < l.active.size {
+		return false
+	}
+	l.unsynced = nil
+	if l.active.loaded && s.indexDurable(l.active.current) {
+		l.active.indexes, l.active.loaded = indexes{}, false
+		l.shard.countIndex(0)
+	}
+	l.active.tail, l.active.buffers = nil, nil
+	s.closeFile()
+	return true
+}
