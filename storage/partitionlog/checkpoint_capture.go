@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // capture is the state of the log that a flush needs, at one moment. It shares memory with the log but
@@ -112,19 +111,6 @@ func (c *capture) exclusively(write func() error) error {
 	return nil
 }
 
-func (f *files) issue(s State, number uint64) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.issued.add(s, number)
-}
-
-// acknowledge reports whether this log has issued s and no later State has been acknowledged.
-func (f *files) acknowledge(s State) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.issued.acknowledge(s)
-}
-
 func (c *capture) write() error {
 	if c.files.store == nil {
 		if err := c.files.ensureDirectory(); err != nil {
@@ -206,35 +192,44 @@ func (c *capture) writeSnapshot() (*snapshotRef, error) {
 	}
 	ref := &snapshotRef{offset: c.state.producersEnd, version: c.producers.version}
 	name, data := fileName(ref.offset, suffixSnapshot), encodeSnapshot(c.producers)
-	if c.files.addSnapshot(ref.offset) {
+	if c.files.note(&c.files.snapshots, ref.offset) {
 		return ref, c.files.create(name, data)
 	}
 	return ref, c.files.replace(name, data, true) // the last State may need the one that has the name
 }
 
-// addSnapshot notes the name of a snapshot and reports whether it is a new one.
-func (f *files) addSnapshot(offset protocol.Offset) bool {
+// numberedFiles has the numbers of the .snapshot files or of the .remote files that exist.
+type numberedFiles []protocol.Offset
+
+// note adds the number of a file, and reports whether it is a new one.
+func (f *files) note(existing *numberedFiles, number protocol.Offset) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if slices.Contains(f.snapshots, offset) {
+	if slices.Contains(*existing, number) {
 		return false
 	}
-	f.snapshots = append(f.snapshots, offset)
+	*existing = append(*existing, number)
 	return true
 }
 
-// takeSnapshotsBelow returns the snapshots under an offset and forgets them.
-func (f *files) takeSnapshotsBelow(offset protocol.Offset) []protocol.Offset {
+// removeBelow removes the files that are older than that of a durable State.
+func (f *files) removeBelow(existing *numberedFiles, suffix string, keep protocol.Offset) error {
 	f.mu.Lock()
-	defer f.mu.Unlock()
-	var below []protocol.Offset
-	f.snapshots = slices.DeleteFunc(f.snapshots, func(one protocol.Offset) bool {
-		if one < offset {
-			below = append(below, one)
+	var older []protocol.Offset
+	*existing = slices.DeleteFunc(*existing, func(number protocol.Offset) bool {
+		if number < keep {
+			older = append(older, number)
 		}
-		return one < offset
+		return number < keep
 	})
-	return below
+	f.mu.Unlock()
+	for _, number := range older {
+		if err := f.remove(fileName(number, suffix)); err != nil {
+			return err
+		}
+		f.named.Add(1)
+	}
+	return nil
 }
 
 // Checkpointed tells the log that a State is durable in the write-ahead log. Files that only earlier states
@@ -266,10 +261,14 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if len(l.local.retired) == 0 {
 		l.local.retired = nil
 	}
-	if err := l.files.removeSnapshots(&s); err != nil {
+	keep := s.snapshotOffset
+	if keep == noOffset {
+		keep = s.producersEnd // a later state may have one from there on, also below the end of the log
+	}
+	if err := l.files.removeBelow(&l.files.snapshots, suffixSnapshot, keep); err != nil {
 		return l.files.fail(err)
 	}
-	if err := l.files.removeRemotesBelow(s.remote); err != nil {
+	if err := l.files.removeBelow(&l.files.remotes, suffixRemote, protocol.Offset(s.remote)); err != nil {
 		return l.files.fail(err)
 	}
 	if !s.shared.noDirectory && !slices.Equal(s.epochs, l.epochsWritten) {
@@ -280,22 +279,6 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	}
 	if s.end == l.end && l.local.releaseIdle() {
 		l.publish()
-	}
-	return nil
-}
-
-// removeSnapshots removes the producer snapshots that are older than the state's.
-func (f *files) removeSnapshots(s *state) error {
-	keep := s.snapshotOffset
-	if keep == noOffset {
-		keep = s.producersEnd // a later state may have one from there on, also below the end of the log
-	}
-	for _, offset := range f.takeSnapshotsBelow(keep) {
-		err := f.fs.Remove(f.path(fileName(offset, suffixSnapshot)))
-		if err != nil && !vfs.IsNotExist(err) {
-			return err
-		}
-		f.named.Add(1)
 	}
 	return nil
 }

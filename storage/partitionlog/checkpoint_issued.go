@@ -51,3 +51,16 @@ func (h *issuedStates) acknowledge(s State) bool {
 	h.states = slices.DeleteFunc(h.states, func(one issued) bool { return one.number < h.acknowledged })
 	return true
 }
+
+func (f *files) issue(s State, number uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.issued.add(s, number)
+}
+
+// acknowledge reports whether this log has issued s and no later State has been acknowledged.
+func (f *files) acknowledge(s State) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.issued.acknowledge(s)
+}

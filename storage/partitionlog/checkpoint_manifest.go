@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -62,34 +61,27 @@ func encodeManifest(entries []manifestEntry) []byte {
 	data = binary.AppendUvarint(data, uint64(len(entries)))
 	before := protocol.Offset(0)
 	for _, e := range entries {
-		data = binary.AppendUvarint(data, uint64(e.base-before))
-		data = binary.AppendUvarint(data, uint64(e.end-e.base))
-		data = binary.AppendUvarint(data, uint64(e.size))
+		data = appendUvarints(data, e.base-before, e.end-e.base, protocol.Offset(e.size))
 		data = binary.AppendVarint(data, e.maxTimestamp)
 		data = binary.AppendUvarint(data, uint64(e.maxOffset-e.base))
-		data = binary.AppendUvarint(data, uint64(e.mark.offsetEntries))
-		data = binary.BigEndian.AppendUint32(data, e.mark.offsetCRC)
-		data = binary.AppendUvarint(data, uint64(e.mark.timeEntries))
-		data = binary.BigEndian.AppendUint32(data, e.mark.timeCRC)
+		data = appendEntries(data, e.mark.offsetEntries, e.mark.offsetCRC)
+		data = appendEntries(data, e.mark.timeEntries, e.mark.timeCRC)
 		if version == manifestVersionTransactions {
-			data = binary.AppendUvarint(data, uint64(e.mark.abortedEntries))
-			data = binary.BigEndian.AppendUint32(data, e.mark.abortedCRC)
+			data = appendEntries(data, e.mark.abortedEntries, e.mark.abortedCRC)
 		}
 		before = e.base
 	}
-	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
+	return withChecksum(data)
 }
 
 // minManifestEntry is the least number of bytes of an entry.
 const minManifestEntry = 15
 
 func parseManifest(data []byte) ([]manifestEntry, error) {
-	n := len(data) - 4
-	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) ||
-		data[0] != manifestVersion && data[0] != manifestVersionTransactions {
+	d := checked(data, manifestVersionTransactions)
+	if d.Failed() {
 		return nil, errManifest
 	}
-	d := newDecoder(data[1:n])
 	count := d.Uvarint()
 	if count > uint64(d.Len()/minManifestEntry) {
 		return nil, fmt.Errorf("%w: %d entries in %d bytes", errManifest, count, d.Len())

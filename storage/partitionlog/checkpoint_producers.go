@@ -119,7 +119,6 @@ func parseSnapshot(data []byte, limit int) (*Producers, error) {
 		if t.find(producers[i].id) != nil {
 			return nil, fmt.Errorf("%w: producer %d is listed twice", errSnapshot, producers[i].id)
 		}
-		t.own(producers[i].id)
 		t.insert(producers[i])
 	}
 	return t, nil

@@ -60,7 +60,6 @@ func parseInlineProducers(data []byte, limit int) (*Producers, error) {
 		if d.Failed() || t.find(p.id) != nil {
 			return nil, errState
 		}
-		t.own(p.id)
 		t.insert(p)
 	}
 	return t, nil

@@ -102,20 +102,12 @@ func (c *segmentCapture) writeIndex(durable indexMark) error {
 	if err := c.segment.files.ensureDirectory(); err != nil {
 		return err
 	}
-	offsets, times, aborted := durable.bytes()
-	for _, one := range [...]struct {
-		suffix  string
-		data    []byte
-		durable int
-	}{
-		{suffixIndex, c.index.offsets, offsets},
-		{suffixTime, c.index.times, times},
-		{suffixTxn, c.index.aborted, aborted},
-	} {
-		if len(one.data) <= one.durable {
+	for i, file := range durable.files() {
+		data := c.index.contents()[i]
+		if len(data) <= file.size {
 			continue
 		}
-		if err := c.segment.extend(one.suffix, one.data, int64(one.durable)); err != nil {
+		if err := c.segment.extend(file.suffix, data, int64(file.size)); err != nil {
 			return err
 		}
 	}

@@ -4,10 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"math"
 
-	"github.com/chronik-go/chronik/internal/bytereader"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -85,13 +82,9 @@ func (s *state) encode() State {
 	data := make([]byte, 0, 96+8*len(s.epochs))
 	version := s.version()
 	data = append(data, version)
-	for _, value := range []int64{int64(s.start), int64(s.end), int64(s.first), int64(a.base), a.size} {
-		data = binary.AppendUvarint(data, uint64(value))
-	}
-	data = binary.AppendUvarint(data, uint64(a.current.offsetEntries))
-	data = binary.BigEndian.AppendUint32(data, a.current.offsetCRC)
-	data = binary.AppendUvarint(data, uint64(a.current.timeEntries))
-	data = binary.BigEndian.AppendUint32(data, a.current.timeCRC)
+	data = appendUvarints(data, s.start, s.end, s.first, a.base, protocol.Offset(a.size))
+	data = appendEntries(data, a.current.offsetEntries, a.current.offsetCRC)
+	data = appendEntries(data, a.current.timeEntries, a.current.timeCRC)
 	data = binary.AppendUvarint(data, uint64(a.sinceEntry))
 	data = binary.AppendVarint(data, a.firstTimestamp)
 	data = binary.AppendVarint(data, a.maxTimestamp)
@@ -102,8 +95,7 @@ func (s *state) encode() State {
 		data = binary.AppendUvarint(data, uint64(s.producersEnd))
 	}
 	if version >= stateVersionTransactions {
-		data = binary.AppendUvarint(data, uint64(a.current.abortedEntries))
-		data = binary.BigEndian.AppendUint32(data, a.current.abortedCRC)
+		data = appendEntries(data, a.current.abortedEntries, a.current.abortedCRC)
 		data = s.open.encode(data)
 	}
 	if version >= stateVersionFuture {
@@ -118,7 +110,7 @@ func (s *state) encode() State {
 	if version >= stateVersionShared {
 		data = s.shared.encode(data)
 	}
-	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
+	return withChecksum(data)
 }
 
 // version returns the first version that has all fields in use.
@@ -146,15 +138,15 @@ var errState = errors.New("not a partition log state")
 
 // decodeState reads what encode writes.
 func decodeState(data State) (state, error) {
-	n := len(data) - 4
-	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) {
+	body := withoutChecksum(data)
+	if body == nil {
 		return state{}, errState
 	}
 	if data[0] < stateVersion || data[0] > stateVersionErased {
 		return state{}, fmt.Errorf("%w that this version can read: it has version %d, written by a newer one",
 			errState, data[0])
 	}
-	d := newDecoder(data[1:n])
+	d := newDecoder(body[1:])
 	s := state{start: d.offset(), end: d.offset(), first: d.offset()}
 	s.active = newIndexBuilder(d.offset())
 	a := &s.active
@@ -212,25 +204,8 @@ func (s *state) valid() bool {
 		a.base <= s.end && a.maxOffset <= s.end
 }
 
-// decoder reads the fields that the formats of this package share.
-type decoder struct{ bytereader.Reader }
-
-func newDecoder(data []byte) decoder { return decoder{bytereader.New(data)} }
-
-// offset reads a number that must not be negative as an int64.
-func (d *decoder) offset() protocol.Offset { return protocol.Offset(d.UvarintUpTo(math.MaxInt64)) }
-
-// count reads a number that must not be negative as an int32.
-func (d *decoder) count() int32 { return int32(d.UvarintUpTo(math.MaxInt32)) }
-
 // future reads a futureID.
 func (d *decoder) future() futureID { return futureID(d.UvarintUpTo(uint64(len(futureSuffixes)))) }
-
-func (d *decoder) uint32() uint32 {
-	var value [4]byte
-	copy(value[:], d.Take(len(value)))
-	return binary.BigEndian.Uint32(value[:])
-}
 
 // encode appends the history to data in the form that decoder.epochs reads.
 func (e epochs) encode(data []byte) []byte {

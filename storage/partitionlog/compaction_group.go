@@ -75,10 +75,10 @@ func newCleaning(c *Compaction, spans []span) (*cleaning, error) {
 func (g *cleaning) loadAborted(spans []span) error {
 	for i := range spans {
 		aborts, err := spans[i].aborts()
-		if err != nil || !aborts {
-			if err != nil {
-				return err
-			}
+		if err != nil {
+			return err
+		}
+		if !aborts {
 			continue
 		}
 		x, err := spans[i].indexes()

@@ -36,14 +36,8 @@ func (w *writtenMap) part(n int) (from, to int64) {
 }
 
 func (f *files) newKeyFile() (*keyFile, error) {
-	k := &keyFile{}
-	err := f.whileOwner(func() (err error) {
-		name := f.path(nameKeys + suffixTemp)
-		if k.file, err = f.fs.Create(name); err != nil {
-			return err
-		}
-		return f.fs.Remove(name)
-	})
+	file, err := f.createUnlinked(nameKeys)
+	k := &keyFile{file: file}
 	if err != nil {
 		k.close()
 		return nil, err

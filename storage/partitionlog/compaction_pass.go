@@ -119,16 +119,7 @@ func (c *Compaction) announce() error {
 
 // note puts on record how far compaction has come.
 func (c *Compaction) note(p compactionProgress) error {
-	if err := c.record(p); err != nil {
-		return err
-	}
-	c.log.files.noteReached(p)
-	return nil
-}
-
-// noteSoon is note, durable like recordSoon.
-func (c *Compaction) noteSoon(p compactionProgress) error {
-	if err := c.recordSoon(p); err != nil {
+	if err := c.log.files.writeProgress(p); err != nil {
 		return err
 	}
 	c.log.files.noteReached(p)

@@ -3,7 +3,6 @@ package partitionlog
 import (
 	"encoding/binary"
 	"errors"
-	"hash/crc32"
 	"maps"
 	"slices"
 
@@ -95,14 +94,13 @@ func (p *compactionProgress) encode() []byte {
 	if version >= progressVersionPurge {
 		data = binary.AppendUvarint(data, uint64(p.purged))
 	}
-	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
+	return withChecksum(data)
 }
 
 // encode appends what decoder.pass reads.
 func (p *pass) encode(data []byte) []byte {
 	data = append(binary.AppendUvarint(data, uint64(p.limit)), flag(p.begun))
-	data = binary.AppendUvarint(data, uint64(p.end))
-	return binary.AppendUvarint(data, uint64(p.cleaned))
+	return appendUvarints(data, p.end, p.cleaned)
 }
 
 func (d *decoder) pass() pass {
@@ -112,12 +110,10 @@ func (d *decoder) pass() pass {
 }
 
 func parseProgress(data []byte) (compactionProgress, error) {
-	n := len(data) - 4
-	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) ||
-		data[0] < progressVersion || data[0] > progressVersionPurge {
+	d := checked(data, progressVersionPurge)
+	if d.Failed() {
 		return compactionProgress{}, errProgress
 	}
-	d := newDecoder(data[1:n])
 	p := compactionProgress{compacted: d.offset()}
 	if manifest := d.Bytes(); len(manifest) > 0 {
 		entries, err := parseManifest(manifest)
@@ -167,6 +163,7 @@ func (f *files) writeProgress(p compactionProgress) error {
 }
 
 // writeProgressSoon is writeProgress, but durable only once names are synced for another reason.
+// Until then a crash may leave the earlier record.
 func (f *files) writeProgressSoon(p compactionProgress) error {
 	f.noting.Lock()
 	defer f.noting.Unlock()
@@ -313,9 +310,10 @@ func (o *opening) finishSwap() (*manifestEntry, error) {
 	return &e.manifestEntry, nil
 }
 
-// keepSwap writes the manifest of a completed swap: the one on disk may still name the old segments,
-// and the next compaction takes the swap off the record.
+// keepSwap adds a completed swap to the manifest and writes that: the one on disk may still name the old
+// segments, and the next compaction takes the swap off the record.
 func (o *opening) keepSwap(manifest map[protocol.Offset]*manifestEntry, fresh *manifestEntry) error {
+	manifest[fresh.base] = fresh
 	var entries []manifestEntry
 	for _, base := range slices.Sorted(maps.Keys(manifest)) {
 		if e := manifest[base]; base <= fresh.base && e.end <= fresh.end || base >= fresh.end {
@@ -348,7 +346,7 @@ func (f *files) renameCleaned(base protocol.Offset) error {
 			return err
 		}
 	}
-	if err := f.fs.Remove(f.path(fileName(base, suffixErased))); err != nil && !vfs.IsNotExist(err) {
+	if err := f.remove(fileName(base, suffixErased)); err != nil {
 		return err
 	}
 	f.named.Add(1)
@@ -358,8 +356,7 @@ func (f *files) renameCleaned(base protocol.Offset) error {
 // removeCleaned removes the files of a new segment that is not needed.
 func (f *files) removeCleaned(base protocol.Offset) error {
 	for _, suffix := range cleanedSuffixes {
-		err := f.fs.Remove(f.path(fileName(base, suffix) + suffixCleaned))
-		if err != nil && !vfs.IsNotExist(err) {
+		if err := f.remove(fileName(base, suffix) + suffixCleaned); err != nil {
 			return err
 		}
 	}

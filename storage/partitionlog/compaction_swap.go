@@ -52,21 +52,13 @@ func (g *cleaning) complete() error {
 		contents[suffixTxn] = g.index.aborted // even if none is left: the file of the old segment must not stay
 	}
 	for _, suffix := range slices.Sorted(maps.Keys(contents)) {
-		data := contents[suffix]
 		var file vfs.File
 		err := f.whileOwner(func() (err error) {
 			file, err = f.fs.Create(f.path(fileName(base, suffix) + suffixCleaned))
 			return err
 		})
-		if err != nil {
-			return err
-		}
-		_, err = file.WriteAt(data, 0)
 		if err == nil {
-			err = file.Sync()
-		}
-		if closeErr := file.Close(); err == nil {
-			err = closeErr
+			err = writeAndClose(file, contents[suffix], true)
 		}
 		if err != nil {
 			return err
@@ -78,9 +70,7 @@ func (g *cleaning) complete() error {
 // swap takes steps 2 to 5.
 func (g *cleaning) swap() error {
 	c, x := g.compaction, &g.index
-	info := sealedInfo{
-		size: x.size, maxTimestamp: x.maxTimestamp, maxOffset: x.maxOffset, mark: x.current, known: true,
-	}
+	info := x.sealed()
 	e := &swap{manifestEntry: manifestEntry{base: x.base, end: g.end, sealedInfo: info}}
 	for _, s := range g.old {
 		e.bases = append(e.bases, s.base)
@@ -89,13 +79,13 @@ func (g *cleaning) swap() error {
 	before.swap = e
 	g.recorded = true
 	c.log.files.purge.raise(g.purged)
-	if err := c.record(before); err != nil {
+	if err := c.log.files.writeProgress(before); err != nil {
 		return err
 	}
 	manifest, wanted, err := c.log.swap(g.old, newCompacted(c.log.files, x.base, info), g.purged > 0)
 	if errors.Is(err, ErrOffsetOutOfRange) { // retention was faster
 		before.swap = nil
-		g.recorded = c.record(before) != nil
+		g.recorded = c.log.files.writeProgress(before) != nil
 	}
 	if err != nil {
 		return err
@@ -113,13 +103,6 @@ func newCompacted(f *files, base protocol.Offset, info sealedInfo) *Segment {
 	s.setIndexDurable(info.mark)
 	return s
 }
-
-// record writes chronik-compaction, unless the log is no longer ours.
-func (c *Compaction) record(p compactionProgress) error { return c.log.files.writeProgress(p) }
-
-// recordSoon is record, but durable only once names are synced for another reason. Until then a crash may
-// leave the earlier record.
-func (c *Compaction) recordSoon(p compactionProgress) error { return c.log.files.writeProgressSoon(p) }
 
 // swap replaces old segments by a new one, in the files and in the view, and returns the new manifest.
 // ErrOffsetOutOfRange means that the old ones are no longer there, ErrClosed that this is no longer the log
@@ -160,9 +143,7 @@ func (l *Log) swap(
 		return nil, 0, err
 	}
 	for _, s := range old {
-		s.closeFile()
-		s.dropIndex()
-		s.index.Store(nil)
+		s.dropCached()
 	}
 	return l.local.manifest(), l.files.manifestWanted.Add(1), nil
 }
@@ -197,8 +178,10 @@ func (c *Compaction) settle(
 	if err == nil && newer {
 		f.manifestWritten.Store(wanted)
 	}
-	if err == nil {
-		err = c.noteSoon(c.here(end))
+	if p := c.here(end); err == nil {
+		if err = f.writeProgressSoon(p); err == nil {
+			f.noteReached(p)
+		}
 	}
 	if err != nil && !errors.Is(err, ErrClosed) {
 		return f.fail(err)

@@ -132,12 +132,16 @@ func (s *Segment) addShared(p *sharedlog.Pieces, r *sharedRange, from, to Segmen
 	}
 	err := p.Add(r.group, r.address(from), r.address(to))
 	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
-		b := &damaged.Batch
-		r.clip(b)
-		at := r.position(b.At)
-		s.report(s.newDamage(Damage{Base: b.Base, Next: b.Next, Err: err, from: at, to: at + int64(b.Size)}))
+		s.reportBatch(r, &damaged.Batch, err)
 	}
 	return err
+}
+
+// reportBatch reports a damaged batch of a shared range, to which it clips the batch.
+func (s *Segment) reportBatch(r *sharedRange, b *sharedlog.Batch, cause error) {
+	r.clip(b)
+	at := r.position(b.At)
+	s.report(s.newDamage(Damage{Base: b.Base, Next: b.Next, Err: cause, from: at, to: at + int64(b.Size)}))
 }
 
 // isDamage reports whether the error of an open or a read is the fault of the file or of the disk.

@@ -1,7 +1,6 @@
 package partitionlog
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"sort"
@@ -102,38 +101,14 @@ func (sp *span) endsEarly(end protocol.Offset) error {
 	return err
 }
 
-const (
-	// magicPosition is where a batch has its format version.
-	magicPosition = 16
-	// sectorBytes is the smallest unit that a disk fails to read.
-	sectorBytes = 512
-)
-
-// narrow ends d at the first intact batch after its beginning, if there is one. It needs no index. Its steps
-// over unreadable sectors grow, since a disk may take seconds for each.
+// narrow ends d at the first intact batch after its beginning, if there is one. It needs no index.
 func (sp *span) narrow(file vfs.File, d *Damage) {
 	search, probe := sp.scan(file, scanBufferSize), sp.scan(file, probeSize)
 	defer search.close()
 	defer probe.close()
 	search.ahead = d.to
 	own, _ := sp.header(&probe, d.from, d.Base) // Its size and its offsets may be intact.
-	for at, failures := d.from+batch.HeaderSize, int64(0); at+batch.HeaderSize <= d.to; {
-		magic := at + magicPosition
-		size := min(sectorBytes-magic%sectorBytes, d.to-magic)
-		data, err := search.bytes(magic, int(size))
-		if errors.Is(err, errShortFile) || vfs.IsNotExist(err) {
-			return
-		}
-		i := bytes.IndexByte(data, batch.Magic)
-		if err != nil {
-			failures++
-			size += sectorBytes<<min(failures/32, 20) - sectorBytes
-		}
-		if i < 0 {
-			at += size
-			continue
-		}
-		at += int64(i)
+	for at := range search.candidates(d.from+batch.HeaderSize, d.to) {
 		h, err := sp.header(&probe, at, protocol.NoOffset)
 		if err == nil && h.BaseOffset > d.Base && at+int64(h.Size) <= d.to &&
 			(at == d.from+int64(own.Size) && h.BaseOffset == own.NextOffset() || sp.isFollowed(&probe, at, &h, d)) &&
@@ -141,7 +116,6 @@ func (sp *span) narrow(file vfs.File, d *Damage) {
 			d.to, d.Next = at, h.BaseOffset
 			return
 		}
-		at++
 	}
 }
 

@@ -21,7 +21,11 @@ func (s *spool) filed() int64 { return s.size - int64(len(s.recent)) }
 
 func (s *spool) add(data []byte) error {
 	if len(s.recent) >= repairStepBytes {
-		if err := s.open(); err != nil {
+		err := s.files.ensureDirectory()
+		if err == nil && s.file == nil {
+			s.file, err = s.files.createUnlinked(nameSpool)
+		}
+		if err != nil {
 			return err
 		}
 		if _, err := s.file.WriteAt(s.recent, s.filed()); err != nil {
@@ -31,20 +35,6 @@ func (s *spool) add(data []byte) error {
 	}
 	s.recent, s.size = append(s.recent, data...), s.size+int64(len(data))
 	return nil
-}
-
-func (s *spool) open() error {
-	f := s.files
-	name := f.path(nameSpool + suffixTemp)
-	if err := f.ensureDirectory(); err != nil || s.file != nil {
-		return err
-	}
-	return f.whileOwner(func() (err error) {
-		if s.file, err = f.fs.Create(name); err != nil {
-			return err
-		}
-		return f.fs.Remove(name)
-	})
 }
 
 // read returns some of the bytes from a position on.

@@ -1,6 +1,7 @@
 package partitionlog
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -119,6 +120,26 @@ func (f *files) create(name string, data []byte) error {
 	return f.writeNew(f.path(name), data, true)
 }
 
+// remove removes a file, which need not exist.
+func (f *files) remove(name string) error {
+	if err := f.fs.Remove(f.path(name)); !vfs.IsNotExist(err) {
+		return err
+	}
+	return nil
+}
+
+// createUnlinked returns a file without a name, whose space is freed however the process ends. After an error
+// the caller still closes a file that is not nil.
+func (f *files) createUnlinked(name string) (file vfs.File, err error) {
+	err = f.whileOwner(func() (err error) {
+		if file, err = f.fs.Create(f.path(name + suffixTemp)); err != nil {
+			return err
+		}
+		return f.fs.Remove(f.path(name + suffixTemp))
+	})
+	return file, err
+}
+
 // stage writes a file that a rename is to give its name, and returns the name that it has till then.
 func (f *files) stage(name string, data []byte, sync bool) (temporary string, err error) {
 	temporary = f.path(name + suffixTemp)
@@ -148,15 +169,17 @@ func (f *files) fill(open func(string) (vfs.File, error), path string, data []by
 	if err != nil {
 		return err
 	}
-	_, err = file.WriteAt(data, 0)
-	if err == nil && sync {
-		err = file.Sync()
-	}
-	if closeErr := file.Close(); err == nil {
-		err = closeErr
-	}
-	if err != nil {
+	if err := writeAndClose(file, data, sync); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
+}
+
+// writeAndClose writes the content of a new file, and returns the first error.
+func writeAndClose(file vfs.File, data []byte, sync bool) error {
+	_, err := file.WriteAt(data, 0)
+	if err == nil && sync {
+		err = file.Sync()
+	}
+	return cmp.Or(err, file.Close())
 }

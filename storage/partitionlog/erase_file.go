@@ -66,7 +66,7 @@ func (e *erasure) encode(rest batch.Batch) []byte {
 	for _, field := range e.fields() {
 		data = binary.BigEndian.AppendUint64(data, uint64(*field))
 	}
-	return append(binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli)), rest...)
+	return append(withChecksum(data), rest...)
 }
 
 func (e erasure) completed() *erasure {
@@ -116,13 +116,11 @@ func (s *Segment) readErased(position, bytes int64) (data []byte, size int64, er
 
 // readErasure returns nil if the file is missing or damaged.
 func (s *Segment) readErasure() (*erasure, error) {
-	const n = erasedHeaderBytes - 4
 	data, size, err := s.readErased(0, erasedHeaderBytes)
 	if vfs.IsNoSpace(err) {
 		return nil, err
 	}
-	if err != nil || data[0] != erasedVersion ||
-		crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) {
+	if err != nil || data[0] != erasedVersion || withoutChecksum(data) == nil {
 		return nil, nil
 	}
 	e := &erasure{pending: true}

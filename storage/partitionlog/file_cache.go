@@ -152,25 +152,18 @@ func (p *pool) add(s *slot) {
 	s.place = len(p.slots)
 	p.slots = append(p.slots, s)
 	p.used += s.cost
-	victims := p.excess(s)
-	p.mu.Unlock()
-	for _, victim := range victims {
-		victim.drop()
-	}
+	p.evict(s)
 }
 
 // fit drops resources until the limit holds again, which others have lowered.
 func (p *pool) fit() {
 	p.mu.Lock()
-	victims := p.excess(nil)
-	p.mu.Unlock()
-	for _, victim := range victims {
-		victim.drop()
-	}
+	p.evict(nil)
 }
 
-// excess takes out what there is above the limit, other than keep. The caller holds the lock.
-func (p *pool) excess(keep *slot) (victims []*slot) {
+// evict drops what there is above the limit, other than keep. It releases the lock, which the caller holds.
+func (p *pool) evict(keep *slot) {
+	var victims []*slot
 	limit := p.limit
 	if p.more != nil {
 		limit += p.more()
@@ -180,7 +173,10 @@ func (p *pool) excess(keep *slot) (victims []*slot) {
 		p.take(victim)
 		victims = append(victims, victim)
 	}
-	return victims
+	p.mu.Unlock()
+	for _, victim := range victims {
+		victim.drop()
+	}
 }
 
 // next returns a slot other than keep, of which there is one: if it can, one that is cheap to drop, and that

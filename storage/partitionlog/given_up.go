@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -33,7 +32,7 @@ type offsetRange struct{ Base, Next protocol.Offset }
 
 func encodeGivenUp(ranges []offsetRange) []byte {
 	data, _ := binary.Append([]byte{givenUpVersion}, binary.BigEndian, ranges) // They have a fixed size.
-	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
+	return withChecksum(data)
 }
 
 // readGivenUp returns the ranges of a file. A damaged one stands for the whole log.

@@ -8,8 +8,6 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
 // indexes are the three indexes of one segment. The value is immutable; a longer one may share its memory.
 type indexes struct {
 	offsets offsetIndex
@@ -41,6 +39,28 @@ func (m indexMark) bytes() (offsets, times, aborted int) {
 	return int(m.offsetEntries) * offsetEntrySize, int(m.timeEntries) * timeEntrySize,
 		int(m.abortedEntries) * abortedEntrySize
 }
+
+// indexFile is what a mark says of one index file.
+type indexFile struct {
+	suffix string
+	size   int
+	crc    uint32
+}
+
+// files describes the three files, in the order of indexes.contents.
+func (m indexMark) files() [3]indexFile {
+	offsets, times, aborted := m.bytes()
+	return [...]indexFile{
+		{suffixIndex, offsets, m.offsetCRC}, {suffixTime, times, m.timeCRC}, {suffixTxn, aborted, m.abortedCRC},
+	}
+}
+
+// begins reports whether the content of a file begins with the entries that f describes.
+func (f indexFile) begins(data []byte) bool {
+	return len(data) >= f.size && crc32.Checksum(data[:f.size], castagnoli) == f.crc
+}
+
+func (x indexes) contents() [3][]byte { return [...][]byte{x.offsets, x.times, x.aborted} }
 
 // reaches reports whether m describes at least as many entries as another mark of the segment.
 func (m indexMark) reaches(other indexMark) bool {
@@ -137,4 +157,19 @@ func (b *indexBuilder) addHeader(h *batch.Header, interval int) {
 }
 
 // bytes returns the memory that the entries take.
-func (x *indexes) bytes() int { return len(x.offsets) + len(x.times) + len(x.aborted) }
+func (x indexes) bytes() int { return len(x.offsets) + len(x.times) + len(x.aborted) }
+
+// sealed describes the segment once it is closed.
+func (b *indexBuilder) sealed() sealedInfo {
+	return sealedInfo{b.size, b.maxTimestamp, b.maxOffset, b.current, true}
+}
+
+// sealedInfo describes a closed segment. With known false only the size is valid: the manifest did not have
+// the rest, and a caller that needs it scans the segment.
+type sealedInfo struct {
+	size         SegmentPosition
+	maxTimestamp int64           // -1: no record has one
+	maxOffset    protocol.Offset // last offset of the first batch that has it
+	mark         indexMark
+	known        bool
+}

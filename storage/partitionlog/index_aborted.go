@@ -167,8 +167,7 @@ func (sp *span) storedAborted() (abortedIndex, bool) {
 			return nil, false
 		}
 	}
-	_, _, size := mark.bytes()
-	return sp.readIndex(suffixTxn, size, mark.abortedCRC)
+	return sp.readIndex(indexFile{suffixTxn, int(mark.abortedEntries) * abortedEntrySize, mark.abortedCRC})
 }
 
 // scanAborted finds the entries of the segment out of the log itself. A transaction may have begun in an

@@ -87,11 +87,9 @@ func (l *Log) reindex(s *Segment) {
 	defer l.mu.Unlock()
 	s.loading.Lock()
 	defer s.loading.Unlock()
-	mark := b.mark()
-	s.pinIndex(b.indexes, mark)
-	s.info.Store(&sealedInfo{
-		size: sp.size, maxTimestamp: b.maxTimestamp, maxOffset: b.maxOffset, mark: mark, known: true,
-	})
+	b.current, b.size = b.mark(), sp.size
+	s.pinIndex(b.indexes, b.current)
+	s.info.Store(new(b.sealed()))
 	s.rewriteIndex.Store(true)
 	l.files.manifestWanted.Add(1)
 }

@@ -1,8 +1,6 @@
 package partitionlog
 
 import (
-	"hash/crc32"
-
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -99,9 +97,8 @@ func (sp *span) reconstruct(x *loadedIndex) error {
 	sp.rewriteIndex.Store(true)
 	if !sp.active {
 		x.wanted = b.current
-		sp.info.Store(&sealedInfo{
-			size: sp.size, maxTimestamp: b.maxTimestamp, maxOffset: b.maxOffset, mark: b.current, known: true,
-		})
+		b.size = sp.size
+		sp.info.Store(new(b.sealed()))
 		sp.files.manifestWanted.Add(1)
 	}
 	return nil
@@ -153,27 +150,24 @@ func (sp *span) catchUp(x *loadedIndex) bool {
 }
 
 // readIndexes reads the index files and compares them with the mark.
-func (s *Segment) readIndexes(mark indexMark) (indexes, bool) {
-	offsetBytes, timeBytes, abortedBytes := mark.bytes()
-	offsets, ok := s.readIndex(suffixIndex, offsetBytes, mark.offsetCRC)
-	if !ok {
-		return indexes{}, false
+func (s *Segment) readIndexes(mark indexMark) (x indexes, ok bool) {
+	var contents [3][]byte
+	for i, file := range mark.files() {
+		if contents[i], ok = s.readIndex(file); !ok {
+			return x, false
+		}
 	}
-	times, ok := s.readIndex(suffixTime, timeBytes, mark.timeCRC)
-	if !ok {
-		return indexes{}, false
-	}
-	aborted, ok := s.readIndex(suffixTxn, abortedBytes, mark.abortedCRC)
-	return indexes{offsets, times, aborted}, ok
+	return indexes{contents[0], contents[1], contents[2]}, true
 }
 
-// readIndex reads the first n bytes of an index file. It makes no difference here why that does not work: a
+// readIndex reads the entries of an index file. It makes no difference here why that does not work: a
 // disk that is broken shows it again when the segment is scanned instead.
-func (s *Segment) readIndex(suffix string, n int, crc uint32) ([]byte, bool) {
+func (s *Segment) readIndex(index indexFile) ([]byte, bool) {
+	n := index.size
 	if n == 0 {
 		return nil, true
 	}
-	file, err := s.files.fs.Open(s.name(suffix))
+	file, err := s.files.fs.Open(s.name(index.suffix))
 	if err != nil {
 		return nil, false
 	}
@@ -185,5 +179,5 @@ func (s *Segment) readIndex(suffix string, n int, crc uint32) ([]byte, bool) {
 	if got, err := file.ReadAt(data, 0); got < n && err != nil {
 		return nil, false
 	}
-	return data, crc32.Checksum(data, castagnoli) == crc
+	return data, index.begins(data)
 }

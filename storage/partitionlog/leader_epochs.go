@@ -158,16 +158,10 @@ func parseEpochs(text []byte) (epochs, error) {
 }
 
 func parseEpochLine(line []byte) (epochStart, error) {
-	epoch, start, found := bytes.Cut(line, []byte(" "))
-	if !found {
-		return epochStart{}, errEpochsFile
-	}
-	first, err := strconv.ParseInt(string(epoch), 10, 32)
-	if err != nil {
-		return epochStart{}, errEpochsFile
-	}
-	second, err := strconv.ParseInt(string(start), 10, 64)
-	if err != nil {
+	epoch, start, _ := bytes.Cut(line, []byte(" "))
+	first, epochErr := strconv.ParseInt(string(epoch), 10, 32)
+	second, startErr := strconv.ParseInt(string(start), 10, 64)
+	if epochErr != nil || startErr != nil {
 		return epochStart{}, errEpochsFile
 	}
 	return epochStart{protocol.LeaderEpoch(first), protocol.Offset(second)}, nil

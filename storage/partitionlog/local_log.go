@@ -102,9 +102,7 @@ func (l *localLog) seal(end protocol.Offset) error {
 		a.maybeAddTime()
 		s.pinIndex(a.indexes, a.current)
 	}
-	s.info.Store(&sealedInfo{
-		size: a.size, maxTimestamp: a.maxTimestamp, maxOffset: a.maxOffset, mark: a.current, known: true,
-	})
+	s.info.Store(new(a.sealed()))
 	if len(s.sharedRanges()) == 0 {
 		l.files.manifestWanted.Add(1)
 	}

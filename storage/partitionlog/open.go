@@ -184,9 +184,9 @@ func (o *opening) list() error {
 		case suffix == suffixLog:
 			o.bases = append(o.bases, offset)
 		case suffix == suffixSnapshot:
-			o.log.files.addSnapshot(offset)
+			o.log.files.note(&o.log.files.snapshots, offset)
 		case suffix == suffixRemote:
-			o.log.files.addRemote(uint64(offset))
+			o.log.files.note(&o.log.files.remotes, offset)
 		}
 	}
 	slices.Sort(o.bases)
@@ -223,11 +223,7 @@ func (o *opening) openSealed() error {
 	if err != nil {
 		return err
 	}
-	if manifest == nil {
-		manifest = map[protocol.Offset]*manifestEntry{}
-	}
 	if fresh != nil {
-		manifest[fresh.base] = fresh
 		if err := o.keepSwap(manifest, fresh); err != nil {
 			return err
 		}
@@ -309,21 +305,18 @@ func (o *opening) sealedSegment(
 // readManifest returns the entries of the manifest by base offset. One that is missing or damaged only costs
 // scans later. One that cannot be opened for want of descriptors is neither.
 func (o *opening) readManifest() (map[protocol.Offset]*manifestEntry, error) {
+	known := map[protocol.Offset]*manifestEntry{}
 	if !o.named[nameManifest] {
-		return nil, nil
+		return known, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameManifest), maxManifestBytes)
 	if vfs.IsNoSpace(err) {
 		return nil, err
 	}
 	if err != nil {
-		return nil, nil
+		return known, nil
 	}
-	entries, err := parseManifest(data)
-	if err != nil {
-		return nil, nil
-	}
-	known := make(map[protocol.Offset]*manifestEntry, len(entries))
+	entries, _ := parseManifest(data) // A damaged one has none.
 	for i := range entries {
 		known[entries[i].base] = &entries[i]
 	}
@@ -361,16 +354,12 @@ func (o *opening) openActive() error {
 
 // cutActive truncates the files of the active segment to the state.
 func (o *opening) cutActive(s *Segment, size, kept SegmentPosition) error {
-	offsets, times, aborted := o.state.active.current.bytes()
 	if size > kept {
 		if err := o.cut(s.Name(), kept); err != nil {
 			return err
 		}
 	}
-	for _, index := range [...]struct {
-		suffix string
-		size   int
-	}{{suffixIndex, offsets}, {suffixTime, times}, {suffixTxn, aborted}} {
+	for _, index := range o.state.active.current.files() {
 		name := s.name(index.suffix)
 		file, err := o.log.files.fs.Stat(name)
 		if isLost(err) {
@@ -406,14 +395,14 @@ func (o *opening) clearOthers() error {
 		if !isTemporary(name) && !o.isStray(name) {
 			continue
 		}
-		if err := o.log.files.fs.Remove(o.log.files.path(name)); err != nil && !vfs.IsNotExist(err) {
+		if err := o.log.files.remove(name); err != nil {
 			return err
 		}
 		o.log.files.named.Add(1)
 	}
 	o.log.files.snapshots = nil
 	if o.state.snapshotOffset != noOffset {
-		o.log.files.addSnapshot(o.state.snapshotOffset)
+		o.log.files.note(&o.log.files.snapshots, o.state.snapshotOffset)
 	}
 	return nil
 }

@@ -1,5 +1,7 @@
 package partitionlog
 
+import "slices"
+
 // Close ends the owner's use of the log. Nothing is synced: the write-ahead log has everything that is not in
 // a checkpoint. Views stay readable, and files that are being sent stay open until that is done.
 func (l *Log) Close() error {
@@ -9,10 +11,7 @@ func (l *Log) Close() error {
 	l.files.disown(false)
 	l.closed = true
 	l.futureLog.abort()
-	for _, s := range l.local.segments {
-		s.closeFile()
-	}
-	for _, s := range l.local.retired {
+	for _, s := range slices.Concat(l.local.segments, l.local.retired) {
 		s.closeFile()
 	}
 	return nil

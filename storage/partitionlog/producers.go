@@ -259,7 +259,7 @@ func (t *Producers) insert(p producer) *producer {
 	if p.txnFirstOffset != noOffset {
 		t.open = t.open.with(p.id, p.txnFirstOffset)
 	}
-	if t.count >= len(t.buckets)*producersPerBucket {
+	if len(t.buckets) > 0 && t.count >= len(t.buckets)*producersPerBucket {
 		t.grow()
 	}
 	b := t.own(p.id)

@@ -2,7 +2,6 @@ package partitionlog
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -40,10 +39,7 @@ type RemoteChange struct {
 // Encode appends the change: its kind as a byte, number, version and offset as varints, and the segments as
 // a table has them.
 func (c *RemoteChange) Encode(data []byte) []byte {
-	data = append(data, byte(c.Kind))
-	for _, value := range []uint64{c.Number, c.Version, uint64(c.Offset)} {
-		data = binary.AppendUvarint(data, value)
-	}
+	data = appendUvarints(append(data, byte(c.Kind)), c.Number, c.Version, uint64(c.Offset))
 	return encodeSegments(data, c.Segments)
 }
 

@@ -160,9 +160,7 @@ func (r *RemoteFetch) describe(data []byte) (*cachedPart, error) {
 	s := newSegment(f, r.part.base)
 	s.readOnly = true
 	s.pinIndex(b.indexes, b.current)
-	s.info.Store(&sealedInfo{
-		size: b.size, maxTimestamp: b.maxTimestamp, maxOffset: b.maxOffset, mark: b.current, known: true,
-	})
+	s.info.Store(new(b.sealed()))
 	p.view.segments = []*Segment{s, newSegment(f, next)}
 	p.view.start, p.view.end, p.view.sealed = r.part.base, next, b.size
 	p.view.active.maxTimestamp = batch.NoTimestamp
@@ -176,11 +174,7 @@ func (p *cachedPart) write(data []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = file.WriteAt(data, 0)
-	if closed := file.Close(); err == nil {
-		err = closed
-	}
-	if err != nil {
+	if err = writeAndClose(file, data, false); err != nil {
 		p.remove()
 	}
 	return err

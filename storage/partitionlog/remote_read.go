@@ -144,7 +144,7 @@ func (v *View) searchCold(worth func(maxTimestamp int64) bool, search func(*View
 func (v *View) coldByTimestamp(ms int64) (at recordAt, found bool, err error) {
 	err = v.searchCold(func(maxTimestamp int64) bool { return maxTimestamp >= ms },
 		func(part *View) (done bool, err error) {
-			at.offset, at.timestamp, at.epoch, found, err = part.byTimestamp(ms)
+			at, found, err = part.byTimestamp(ms)
 			return found, err
 		})
 	return at, found, err
@@ -161,9 +161,8 @@ func (v *View) coldMaxTimestamp(least int64) (best recordAt, found bool, err err
 			return best, found, err
 		}
 		err = v.searchCold(func(maxTimestamp int64) bool { return maxTimestamp >= wanted },
-			func(part *View) (done bool, err error) {
-				var at recordAt
-				at.offset, at.timestamp, at.epoch, _, err = part.maxTimestamp()
+			func(part *View) (bool, error) {
+				at, err := part.maxTimestamp()
 				if at.timestamp > best.timestamp {
 					best, found = at, true
 				}

@@ -137,9 +137,7 @@ func bytesOf(segments []RemoteSegment) (bytes int64) {
 //	  bytes                       varint
 //	  max timestamp, uploaded     zigzag varint   each less that of the one before
 func (t *remoteTable) encode(data []byte) []byte {
-	for _, value := range []uint64{t.number, t.version, uint64(t.start), uint64(t.end)} {
-		data = binary.AppendUvarint(data, value)
-	}
+	data = appendUvarints(data, t.number, t.version, uint64(t.start), uint64(t.end))
 	data = binary.AppendUvarint(append(data, flag(t.restored)), uint64(t.adoptedEnd))
 	data = binary.AppendUvarint(data, uint64(t.firstGroup))
 	return encodeSegments(t.epochs.encode(data), t.segments)
@@ -163,9 +161,7 @@ func encodeSegments(data []byte, segments []RemoteSegment) []byte {
 	before := RemoteSegment{}
 	for _, s := range segments {
 		data = binary.AppendVarint(data, int64(s.Base-before.End))
-		data = binary.AppendUvarint(data, uint64(s.End-s.Base))
-		data = binary.AppendUvarint(data, uint64(s.Owner))
-		data = binary.AppendUvarint(data, uint64(s.Group))
+		data = appendUvarints(data, int64(s.End-s.Base), int64(s.Owner), int64(s.Group))
 		data = binary.BigEndian.AppendUint32(data, s.Unique)
 		data = binary.AppendUvarint(data, uint64(s.Bytes))
 		data = binary.AppendVarint(data, s.MaxTimestamp-before.MaxTimestamp)

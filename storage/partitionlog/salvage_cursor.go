@@ -1,7 +1,6 @@
 package partitionlog
 
 import (
-	"bytes"
 	"path"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -101,22 +100,9 @@ func (c *salvageCursor) isFollowed(at SegmentPosition, h batch.Header) bool {
 }
 
 // search moves on to the next intact batch after a damaged one. The value of a record may be a batch too, so
-// a neighbour has to confirm it. The steps over unreadable sectors grow, as in span.narrow.
+// a neighbour has to confirm it.
 func (c *salvageCursor) search(damaged batch.Header) {
-	for at, failures := c.at+batch.HeaderSize, int64(0); at+batch.HeaderSize <= c.reader.limit; {
-		magic := at + magicPosition
-		size := min(sectorBytes-magic%sectorBytes, c.reader.limit-magic)
-		data, err := c.reader.bytes(magic, int(size))
-		if err != nil {
-			failures++
-			size += sectorBytes<<min(failures/32, 20) - sectorBytes
-		}
-		i := bytes.IndexByte(data, batch.Magic)
-		if i < 0 {
-			at += size
-			continue
-		}
-		at += int64(i)
+	for at := range c.reader.candidates(c.at+batch.HeaderSize, c.reader.limit) {
 		h, ok := c.header(at)
 		adjacent := at == c.at+int64(damaged.Size) && h.BaseOffset == c.base+protocol.Offset(damaged.Count)
 		if ok && h.BaseOffset > c.base && c.walk.accepts(c.segment, h, h.BaseOffset) &&
@@ -124,7 +110,6 @@ func (c *salvageCursor) search(damaged batch.Header) {
 			c.at, c.base = at, h.BaseOffset
 			return
 		}
-		at++
 	}
 	c.base = openEnd
 }

@@ -83,13 +83,10 @@ func (s *Salvage) Settle(fs vfs.FS) error {
 	if err != nil || fresh == nil {
 		return err
 	}
-	stored, err := o.readManifest()
+	manifest, err := o.readManifest()
 	if err != nil {
 		return err
 	}
-	manifest := map[protocol.Offset]*manifestEntry{}
-	maps.Copy(manifest, stored)
-	manifest[fresh.base] = fresh
 	return o.keepSwap(manifest, fresh)
 }
 
@@ -198,20 +195,11 @@ func (s *Salvage) checkIndexes(segment *salvageSegment) {
 	if !segment.known && segment.base != s.state.active.base && segment.base < s.state.end {
 		s.txns.knownFrom = segment.end
 	}
-	mark := segment.mark
-	offsets, times, aborted := mark.bytes()
 	segment.indexIntact = segment.known
-	for _, index := range [...]struct {
-		suffix string
-		size   int
-		crc    uint32
-	}{
-		{suffixIndex, offsets, mark.offsetCRC}, {suffixTime, times, mark.timeCRC},
-		{suffixTxn, aborted, mark.abortedCRC},
-	} {
+	for _, index := range segment.mark.files() {
 		name := fileName(segment.base, index.suffix)
 		data := s.read(name, maxSegmentBytes)
-		intact := len(data) >= index.size && crc32.Checksum(data[:index.size], castagnoli) == index.crc
+		intact := index.begins(data)
 		segment.indexIntact = segment.indexIntact && intact
 		if !intact && (len(data) >= index.size || data == nil && s.has(name) || index.suffix == suffixTxn) {
 			s.harmless(name, reasonDerived)

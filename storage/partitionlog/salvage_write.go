@@ -206,9 +206,7 @@ func (w *salvageWriter) seal(segment *salvageSegment) error {
 		}
 	}
 	x.maybeAddTime()
-	e := manifestEntry{x.base, w.next.end, sealedInfo{
-		size: x.size, maxTimestamp: x.maxTimestamp, maxOffset: x.maxOffset, mark: x.current, known: true,
-	}}
+	e := manifestEntry{x.base, w.next.end, x.sealed()}
 	if shared := &w.next.shared; !segment.rewrite && len(segment.ranges) > 0 {
 		shared.closed, shared.ranges = append(shared.closed, e), append(shared.ranges, segment.ranges...)
 	} else {
@@ -249,7 +247,6 @@ func (w *salvageWriter) writeSmallFiles() error {
 	w.table.each(func(stored *producer) { // A transaction without records is not open: its marker may be lost.
 		p := *stored
 		p.txnFirstOffset, _ = w.open.of(p.id)
-		table.own(p.id)
 		table.insert(p)
 	})
 	if table.Len() > 0 {

@@ -1,10 +1,12 @@
 package partitionlog
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
+	"iter"
 	"sync"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -240,4 +242,37 @@ func (sp *span) offsetAt(file vfs.File, position SegmentPosition) (protocol.Offs
 		return protocol.NoOffset, err
 	}
 	return found.base, nil
+}
+
+const (
+	// magicPosition is where a batch has its format version.
+	magicPosition = 16
+	// sectorBytes is the smallest unit that a disk fails to read.
+	sectorBytes = 512
+)
+
+// candidates yields the positions between from and to at which a batch may begin. Its steps over unreadable
+// sectors grow, since a disk may take seconds for each.
+func (r *scanner) candidates(from, to SegmentPosition) iter.Seq[SegmentPosition] {
+	return func(yield func(SegmentPosition) bool) {
+		for at, failures := from, int64(0); at+batch.HeaderSize <= to; {
+			magic := at + magicPosition
+			size := min(sectorBytes-magic%sectorBytes, to-magic)
+			data, err := r.bytes(magic, int(size))
+			if errors.Is(err, errShortFile) || vfs.IsNotExist(err) {
+				return
+			}
+			if err != nil {
+				failures++
+				size += sectorBytes<<min(failures/32, 20) - sectorBytes
+			}
+			if i := bytes.IndexByte(data, batch.Magic); i >= 0 {
+				if !yield(at + int64(i)) {
+					return
+				}
+				size = int64(i) + 1
+			}
+			at += size
+		}
+	}
 }

@@ -178,9 +178,7 @@ func (v *View) reportShared(damaged *sharedlog.DamagedError) (needed bool) {
 			if r.missing() || r.group != damaged.Group || r.next <= b.Base || b.Next <= r.base {
 				continue
 			}
-			r.clip(&b)
-			at := r.position(b.At)
-			s.report(s.newDamage(Damage{Base: b.Base, Next: b.Next, Err: damaged, from: at, to: at + int64(b.Size)}))
+			s.reportBatch(&r, &b, damaged)
 			needed = true
 		}
 	}

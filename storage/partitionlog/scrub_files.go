@@ -256,28 +256,17 @@ func (s *Segment) checkIndexFiles(disk *scrubio.Disk) error {
 	if info != nil && !info.known {
 		return fmt.Errorf("the manifest lacks %s", s.Name())
 	}
-	offsets, times, aborted := mark.bytes()
 	// Open takes the index of a closed segment for durable, although it may still be left to the sorter.
 	lazy := info != nil && len(s.sharedRanges()) > 0
-	for _, index := range [...]struct {
-		suffix   string
-		size     int
-		crc      uint32
-		optional bool
-	}{
-		{suffixIndex, offsets, mark.offsetCRC, lazy}, {suffixTime, times, mark.timeCRC, lazy},
-		{suffixTxn, aborted, mark.abortedCRC, false},
-	} {
+	for _, index := range mark.files() {
 		if index.size == 0 {
 			continue
 		}
+		optional := lazy && index.suffix != suffixTxn
 		err := disk.Verify(s.name(index.suffix), func(data []byte) bool {
-			if len(data) < index.size {
-				return index.optional
-			}
-			return crc32.Checksum(data[:index.size], castagnoli) == index.crc
+			return optional && len(data) < index.size || index.begins(data)
 		})
-		if err != nil && !(index.optional && vfs.IsNotExist(err)) {
+		if err != nil && !(optional && vfs.IsNotExist(err)) {
 			return err
 		}
 	}
@@ -295,7 +284,7 @@ func (l *localLog) rewriteIndexFiles(s *Segment, v *View) error {
 	if !c.loaded {
 		return errors.New("the index has left the cache")
 	}
-	for i, data := range [...][]byte{c.index.offsets, c.index.times, c.index.aborted} {
+	for i, data := range c.index.contents() {
 		if len(data) == 0 {
 			continue
 		}

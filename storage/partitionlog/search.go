@@ -15,43 +15,29 @@ import (
 func (v *View) ByTimestamp(ms int64) (
 	offset protocol.Offset, timestamp int64, epoch protocol.LeaderEpoch, found bool, err error,
 ) {
-	if at, found, err := v.coldByTimestamp(ms); err != nil {
-		return notFound(err)
-	} else if found {
-		return at.offset, at.timestamp, at.epoch, true, nil
+	at, found, err := v.coldByTimestamp(ms)
+	if err != nil || found {
+		return at.result(found, err)
 	}
-	offset, timestamp, epoch, found, err = v.byTimestamp(ms)
+	at, found, err = v.byTimestamp(ms)
 	for newer := v.newer(err); newer != nil; newer = newer.newer(err) {
-		offset, timestamp, epoch, found, err = newer.byTimestamp(ms)
+		at, found, err = newer.byTimestamp(ms)
 	}
-	return offset, timestamp, epoch, found, err
+	return at.result(found, err)
 }
 
-func (v *View) byTimestamp(ms int64) (
-	offset protocol.Offset, timestamp int64, epoch protocol.LeaderEpoch, found bool, err error,
-) {
+func (v *View) byTimestamp(ms int64) (at recordAt, found bool, err error) {
 	for i := range v.segments {
 		sp := v.span(i)
 		info, err := sp.summary()
-		if err != nil {
-			return notFound(err)
+		if err == nil && info.maxTimestamp >= ms && sp.end > v.start {
+			at, found, err = sp.byTimestamp(ms)
 		}
-		if info.maxTimestamp < ms || sp.end <= v.start {
-			continue
-		}
-		at, ok, err := sp.byTimestamp(ms)
-		if err != nil {
-			return notFound(err)
-		}
-		if ok {
-			return at.offset, at.timestamp, at.epoch, true, nil
+		if err != nil || found {
+			return at, err == nil, err
 		}
 	}
-	return notFound(nil)
-}
-
-func notFound(err error) (protocol.Offset, int64, protocol.LeaderEpoch, bool, error) {
-	return protocol.NoOffset, batch.NoTimestamp, protocol.NoLeaderEpoch, false, err
+	return at, false, nil
 }
 
 // recordAt is a record that a search found.
@@ -59,6 +45,14 @@ type recordAt struct {
 	offset    protocol.Offset
 	timestamp int64
 	epoch     protocol.LeaderEpoch
+}
+
+// result returns what a search answers: the record, or the values for none.
+func (r recordAt) result(found bool, err error) (protocol.Offset, int64, protocol.LeaderEpoch, bool, error) {
+	if !found || err != nil {
+		return protocol.NoOffset, batch.NoTimestamp, protocol.NoLeaderEpoch, false, err
+	}
+	return r.offset, r.timestamp, r.epoch, true, nil
 }
 
 // byTimestamp searches one segment.
@@ -89,9 +83,9 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 		if h.MaxTimestamp < ms || h.LastOffset < sp.view.start {
 			return true, nil
 		}
-		err := sp.records(&r, h, at, func(one batch.Record) bool {
-			found = one.Timestamp >= ms
-			result = recordAt{one.Offset, one.Timestamp, h.LeaderEpoch}
+		err := sp.records(&r, h, at, func(record batch.Record) bool {
+			found = record.Timestamp >= ms
+			result = recordAt{record.Offset, record.Timestamp, h.LeaderEpoch}
 			return !found
 		})
 		return !found, err
@@ -110,8 +104,8 @@ func (sp *span) records(
 	if data == nil {
 		return err
 	}
-	err = data.Records(func(one batch.Record) bool {
-		return one.Offset < sp.view.start || fn(one)
+	err = data.Records(func(record batch.Record) bool {
+		return record.Offset < sp.view.start || fn(record)
 	})
 	if err != nil {
 		return fmt.Errorf("records of %s at %d: %w", sp.Name(), at, err)
@@ -138,69 +132,59 @@ func (sp *span) batchAt(r *scanner, at SegmentPosition, size int) (data batch.Ba
 func (v *View) MaxTimestamp() (
 	offset protocol.Offset, timestamp int64, epoch protocol.LeaderEpoch, found bool, err error,
 ) {
-	offset, timestamp, epoch, found, err = v.maxTimestamp()
+	local, err := v.maxTimestamp()
 	for newer := v.newer(err); newer != nil; newer = newer.newer(err) {
-		offset, timestamp, epoch, found, err = newer.maxTimestamp()
+		local, err = newer.maxTimestamp()
 	}
 	if err != nil {
-		return notFound(err)
+		return local.result(false, err)
 	}
-	if at, older, err := v.coldMaxTimestamp(timestamp); err != nil {
-		return notFound(err)
-	} else if older {
-		return at.offset, at.timestamp, at.epoch, true, nil
+	if at, older, err := v.coldMaxTimestamp(local.timestamp); err != nil || older {
+		return at.result(older, err)
 	}
-	return offset, timestamp, epoch, found, err
+	return local.result(local.timestamp > batch.NoTimestamp, nil)
 }
 
-func (v *View) maxTimestamp() (
-	offset protocol.Offset, timestamp int64, epoch protocol.LeaderEpoch, found bool, err error,
-) {
+// maxTimestamp searches the local segments. The result has NoTimestamp if there is none, or after an error.
+func (v *View) maxTimestamp() (recordAt, error) {
 	best := recordAt{timestamp: batch.NoTimestamp}
 	for i := range v.segments {
-		sp := v.span(i)
+		sp, at := v.span(i), best
 		info, err := sp.summary()
+		if err == nil && info.maxTimestamp > best.timestamp {
+			at, err = sp.maxTimestamp(info)
+		}
 		if err != nil {
-			return notFound(err)
+			return recordAt{timestamp: batch.NoTimestamp}, err
 		}
-		if info.maxTimestamp <= best.timestamp {
-			continue
-		}
-		at, ok, err := sp.maxTimestamp(info)
-		if err != nil {
-			return notFound(err)
-		}
-		if ok && at.timestamp > best.timestamp {
-			best, found = at, true
+		if at.timestamp > best.timestamp {
+			best = at
 		}
 	}
-	if !found {
-		return notFound(nil)
-	}
-	return best.offset, best.timestamp, best.epoch, true, nil
+	return best, nil
 }
 
 // maxTimestamp searches one segment whose summary is given. If the log start is inside the segment, the
 // summary may include removed records, and then all the rest is read.
-func (sp *span) maxTimestamp(info sealedInfo) (recordAt, bool, error) {
+func (sp *span) maxTimestamp(info sealedInfo) (recordAt, error) {
 	if cut := sp.view.start > sp.base; !cut || info.maxOffset >= sp.view.start {
-		best, found, err := sp.maxTimestampFrom(info.maxOffset, false)
+		best, err := sp.maxTimestampFrom(info.maxOffset, false)
 		if !cut || err != nil || best.timestamp == info.maxTimestamp {
-			return best, found, err
+			return best, err
 		}
 	}
 	return sp.maxTimestampFrom(sp.view.start, true)
 }
 
 // maxTimestampFrom searches the batch that holds an offset, and all later ones if toEnd is set.
-func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordAt, found bool, err error) {
+func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordAt, err error) {
 	x, err := sp.searchIndexes()
 	if err != nil {
-		return best, false, err
+		return best, err
 	}
 	file, err := sp.acquire()
 	if err != nil {
-		return best, false, err
+		return best, err
 	}
 	defer file.release()
 	r := sp.scan(file.file, probeSize)
@@ -211,13 +195,13 @@ func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordA
 			if h.LastOffset < from || h.MaxTimestamp <= best.timestamp {
 				return true, nil
 			}
-			err := sp.records(&r, h, at, func(one batch.Record) bool {
-				if one.Timestamp > best.timestamp {
-					best, found = recordAt{one.Offset, one.Timestamp, h.LeaderEpoch}, true
+			err := sp.records(&r, h, at, func(record batch.Record) bool {
+				if record.Timestamp > best.timestamp {
+					best = recordAt{record.Offset, record.Timestamp, h.LeaderEpoch}
 				}
 				return true
 			})
 			return toEnd, err
 		})
-	return best, found, err
+	return best, err
 }

@@ -75,9 +75,9 @@ type files struct {
 	remoteDurable atomic.Uint64
 
 	mu        sync.Mutex
-	snapshots []protocol.Offset // of the .snapshot files that exist, ascending
-	remotes   []uint64          // the same of the .remote files
 	issued    issuedStates
+	snapshots numberedFiles
+	remotes   numberedFiles
 	obsolete  []protocol.Offset // segments that are of no use, see snapshot_divergence.go
 }
 
@@ -164,16 +164,6 @@ type Segment struct {
 	divergedAtZeroing bool // the value of diverged when step 4 began
 }
 
-// sealedInfo describes a closed segment. With known false only the size is valid: the manifest did not have
-// the rest, and a caller that needs it scans the segment.
-type sealedInfo struct {
-	size         SegmentPosition
-	maxTimestamp int64           // -1: no record has one
-	maxOffset    protocol.Offset // last offset of the first batch that has it
-	mark         indexMark
-	known        bool
-}
-
 // loadedIndex is the index of a segment that is not (or no longer) in the hands of the owner.
 type loadedIndex struct {
 	indexes
@@ -195,25 +185,17 @@ func (s *Segment) name(suffix string) string { return s.files.path(fileName(s.ba
 
 // acquire returns the open file with one reference for the caller. A segment that retention has removed
 // answers ErrOffsetOutOfRange.
-func (s *Segment) acquire() (*handle, error) {
-	if h := s.handle.Load(); h != nil && h.retain() {
-		h.slot.touch()
-		return h, nil
-	}
-	return s.open(false)
-}
+func (s *Segment) acquire() (*handle, error) { return s.open(false) }
 
 // acquireForAppend is acquire for the owner: it creates the file if it does not exist.
-func (s *Segment) acquireForAppend() (*handle, error) {
+func (s *Segment) acquireForAppend() (*handle, error) { return s.open(true) }
+
+// open returns the cached file, or opens it and hands it to the cache.
+func (s *Segment) open(create bool) (*handle, error) {
 	if h := s.handle.Load(); h != nil && h.retain() {
 		h.slot.touch()
 		return h, nil
 	}
-	return s.open(true)
-}
-
-// open opens the file and hands it to the cache.
-func (s *Segment) open(create bool) (*handle, error) {
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	if h := s.handle.Load(); h != nil && h.retain() {
@@ -378,15 +360,20 @@ func (s *Segment) unpinIndex() {
 	}
 }
 
+// dropCached frees the descriptor and the index of a segment that is gone.
+func (s *Segment) dropCached() {
+	s.closeFile()
+	s.dropIndex()
+	s.index.Store(nil)
+}
+
 // remove removes the files of the segment. Readers that have the log open keep it; others are told that the
 // offset is gone. The space may come back a moment later.
 func (s *Segment) remove() error {
 	s.opening.Lock()
 	s.gone.Store(true)
 	s.opening.Unlock()
-	s.closeFile()
-	s.dropIndex()
-	s.index.Store(nil)
+	s.dropCached()
 	f := s.files
 	return removeEach(f, s.base, func(name string) error { return f.handles.remover.Remove(f.fs, name) })
 }

@@ -131,11 +131,10 @@ func (s *Segment) locateShared(r *sharedRange, offset protocol.Offset) (batchPla
 
 // sharedBatchAt returns the batch that has the byte at a position, or false if that is not in the shared log.
 func (s *Segment) sharedBatchAt(position SegmentPosition) (found sharedlog.Batch, ok bool) {
-	r, _ := s.sharedRanges().part(position, position+1)
-	if r == nil {
-		return found, false
+	if r, _ := s.sharedRanges().part(position, position+1); r != nil {
+		return s.batchIn(r, position)
 	}
-	return s.batchIn(r, position)
+	return found, false
 }
 
 func (s *Segment) batchIn(r *sharedRange, position SegmentPosition) (found sharedlog.Batch, ok bool) {

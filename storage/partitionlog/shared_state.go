@@ -36,19 +36,13 @@ func (s *sharedState) used() bool {
 }
 
 func (s *sharedState) encode(data []byte) []byte {
-	data = append(append(data, s.topicID[:]...), 0)
-	if s.noDirectory {
-		data[len(data)-1] = 1
-	}
+	data = append(append(data, s.topicID[:]...), flag(s.noDirectory))
 	for _, field := range [][]byte{[]byte(s.name), s.producers, encodeManifest(s.closed)} {
 		data = append(binary.AppendUvarint(data, uint64(len(field))), field...)
 	}
 	data = binary.AppendUvarint(data, uint64(len(s.ranges)))
 	for _, r := range s.ranges {
-		data = binary.AppendUvarint(data, uint64(r.group))
-		for _, value := range [...]int64{int64(r.base), int64(r.next - r.base), r.from, r.to - r.from} {
-			data = binary.AppendUvarint(data, uint64(value))
-		}
+		data = appendUvarints(data, int64(r.group), int64(r.base), int64(r.next-r.base), r.from, r.to-r.from)
 	}
 	return data
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -82,21 +81,16 @@ func newChunk(kind byte, body int) []byte {
 	return append(make([]byte, 0, body+chunkOverhead), chunkVersion, kind)
 }
 
-// closeChunk adds the checksum.
-func closeChunk(data []byte) []byte {
-	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
-}
-
 // openChunk verifies the checksum and the version of a chunk, and returns its kind and body.
 func openChunk(chunk []byte) (kind byte, body []byte, err error) {
-	n := len(chunk) - 4
-	if n < 2 || crc32.Checksum(chunk[:n], castagnoli) != binary.BigEndian.Uint32(chunk[n:]) {
+	body = withoutChecksum(chunk)
+	if len(body) < 2 {
 		return 0, nil, snapshotError("a chunk of %d bytes fails its checksum", len(chunk))
 	}
 	if chunk[0] != chunkVersion {
 		return 0, nil, snapshotError("a chunk of version %d, written by a newer one", chunk[0])
 	}
-	return chunk[1], chunk[2:n:n], nil
+	return body[1], body[2:], nil
 }
 
 // header is the first chunk of a snapshot transfer. It describes the sender's log.
@@ -134,18 +128,8 @@ func (h *header) encode() []byte {
 		data = append(binary.AppendUvarint(data, uint64(h.purged)), flag(h.full))
 	}
 	data = append(data, h.topicID[:]...)
-	for _, offset := range []protocol.Offset{h.start, h.from, h.end, h.producersEnd} {
-		data = binary.AppendUvarint(data, uint64(offset))
-	}
-	return closeChunk(h.epochs.encode(data))
-}
-
-// flag encodes a bool as a byte.
-func flag(is bool) byte {
-	if is {
-		return 1
-	}
-	return 0
+	data = appendUvarints(data, h.start, h.from, h.end, h.producersEnd)
+	return withChecksum(h.epochs.encode(data))
 }
 
 // isHeader reports whether chunks of a kind come first.
@@ -212,17 +196,15 @@ func (h *have) encode() []byte {
 		data[0] = haveVersionRecopy
 		data = binary.AppendUvarint(data, uint64(h.compacted))
 	}
-	return closeChunk(data)
+	return withChecksum(data)
 }
 
 func decodeHave(data []byte) (have, error) {
 	h := have{epoch: protocol.NoLeaderEpoch}
-	n := len(data) - 4
-	if n < 1+len(h.topicID) || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) ||
-		data[0] != haveVersion && data[0] != haveVersionRecopy {
+	d := checked(data, haveVersionRecopy)
+	if d.Failed() || d.Len() < len(h.topicID) {
 		return h, errors.New("unknown format of the description of the replica's log")
 	}
-	d := newDecoder(data[1:n])
 	copy(h.topicID[:], d.Take(len(h.topicID)))
 	h.end = d.offset()
 	epoch := d.offset() - 1

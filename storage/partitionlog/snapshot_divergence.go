@@ -1,6 +1,7 @@
 package partitionlog
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -174,10 +175,7 @@ func (s *Segment) copyTo(from vfs.File, size SegmentPosition) error {
 	if err == nil {
 		err = to.Sync()
 	}
-	if closeErr := to.Close(); err == nil {
-		err = closeErr
-	}
-	if err != nil {
+	if err = cmp.Or(err, to.Close()); err != nil {
 		_ = s.files.fs.Remove(temporary) // a full disk needs the space
 		return err
 	}

@@ -185,9 +185,7 @@ func (l *Log) PromoteFuture(checkpoint State) (*Log, error) {
 	l.unregister()
 	l.view.Store(fresh.View())
 	for _, s := range all {
-		s.closeFile()
-		s.dropIndex()
-		s.index.Store(nil)
+		s.dropCached()
 	}
 	return fresh, nil
 }

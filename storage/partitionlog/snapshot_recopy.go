@@ -90,7 +90,7 @@ func (r *Recopy) have() have {
 }
 
 func encodeCompacted(offset protocol.Offset) []byte {
-	return closeChunk(binary.AppendUvarint(newChunk(chunkCompacted, binary.MaxVarintLen64), uint64(offset)))
+	return withChecksum(binary.AppendUvarint(newChunk(chunkCompacted, binary.MaxVarintLen64), uint64(offset)))
 }
 
 // Restore is like Log.Restore. After any error a new transfer may follow.

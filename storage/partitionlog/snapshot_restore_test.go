@@ -295,7 +295,7 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		spoil(&h)
 		unusable(t, name, l, h.encode(), true)
 	}
-	of := func(b batch.Batch) []byte { return closeChunk(append(newChunk(chunkBatches, len(b)), b...)) }
+	of := func(b batch.Batch) []byte { return withChecksum(append(newChunk(chunkBatches, len(b)), b...)) }
 	first := func() batch.Batch {
 		_, body, err := openChunk(all[1])
 		must(t, err)
@@ -308,8 +308,8 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		"with half a batch":      of(first()[:70]),
 		"producers too early":    all[len(all)-1],
 		"a header in the middle": all[0],
-		"of an unknown kind":     closeChunk(newChunk(9, 0)),
-		"of a newer version":     closeChunk([]byte{2, chunkBatches}),
+		"of an unknown kind":     withChecksum(newChunk(9, 0)),
+		"of a newer version":     withChecksum([]byte{2, chunkBatches}),
 		"cut off":                all[1][:5],
 	}
 	for name, chunk := range bodies {

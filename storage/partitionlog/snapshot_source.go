@@ -210,7 +210,7 @@ func (s *SnapshotSource) batches() ([]byte, error) {
 	if whole == 0 {
 		return nil, r.Segment.corrupt(r.Position, "no batch header")
 	}
-	return closeChunk(chunk[:len(chunk)+whole]), nil
+	return withChecksum(chunk[:len(chunk)+whole]), nil
 }
 
 // fillFrom shortens a filler at the beginning of data so that it starts at from. One filler of the sender may
@@ -229,12 +229,8 @@ func fillFrom(data []byte, from protocol.Offset) {
 // producersChunk returns the next part of the producer table.
 func (s *SnapshotSource) producersChunk() []byte {
 	n := min(len(s.table), s.limit-chunkOverhead-1)
-	last := byte(0)
-	if n == len(s.table) {
-		last = 1
-	}
-	chunk := append(newChunk(chunkProducers, 1+n), last)
+	chunk := append(newChunk(chunkProducers, 1+n), flag(n == len(s.table)))
 	chunk = append(chunk, s.table[:n]...)
 	s.table = s.table[n:]
-	return closeChunk(chunk)
+	return withChecksum(chunk)
 }

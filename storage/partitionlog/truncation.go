@@ -187,7 +187,6 @@ func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (
 		if b, err := v.ReadBatch(first); err == nil && len(b) > 0 && b.ProducerID() == id { // It may be deleted.
 			p.epoch, p.lastTimestamp = b.ProducerEpoch(), b.MaxTimestamp()
 		}
-		producers.own(id)
 		producers.insert(p)
 	}
 	return producers, nil
