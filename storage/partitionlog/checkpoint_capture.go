@@ -7,6 +7,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
+// State is the durable state of a log at a checkpoint. To all other packages it is opaque bytes; package
+// internal/format has their layout.
+type State []byte
+
 // capture is the state of the log that a flush needs, at one moment. It shares memory with the log but
 // nothing that the log changes.
 type capture struct {
@@ -17,7 +21,7 @@ type capture struct {
 	active    segmentCapture
 	manifest  []manifestEntry // nil: as on disk
 	wanted    uint64          // manifestWanted at the time
-	producers *Producers
+	producers *producerTable
 	inline    bool // the producers go into the State
 	remote    *remoteTable
 }
@@ -46,7 +50,7 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	}
 	l.captures++
 	l.local.shard.recentBytes /= 2
-	c := &capture{files: l.files, number: l.captures, producers: l.producers.table.Clone(), remote: l.remote}
+	c := &capture{files: l.files, number: l.captures, producers: new(l.producers.table.Clone()), remote: l.remote}
 	c.state = state{
 		start: l.start, end: l.end, first: l.local.segments[0].base, active: l.local.active.indexBuilder,
 		producersEnd: l.producers.end, epochs: l.epochs, shared: l.local.captureShared(),

@@ -49,7 +49,7 @@ const (
 var errSnapshot = errors.New("not a producer snapshot of version 1")
 
 // encodeSnapshot returns the content of a snapshot file.
-func encodeSnapshot(t *Producers) []byte {
+func encodeSnapshot(t *producerTable) []byte {
 	producers := t.sorted()
 	data := make([]byte, 6, snapshotHeaderSize+len(producers)*(snapshotEntrySize+9+2*snapshotBatchSize)+1)
 	binary.BigEndian.PutUint16(data, snapshotVersion)
@@ -94,7 +94,7 @@ func appendSnapshotBatches(data []byte, p *producer) []byte {
 }
 
 // parseSnapshot reads what encodeSnapshot or Kafka writes.
-func parseSnapshot(data []byte, limit int) (*Producers, error) {
+func parseSnapshot(data []byte, limit int) (*producerTable, error) {
 	if len(data) < snapshotHeaderSize || binary.BigEndian.Uint16(data) != snapshotVersion {
 		return nil, errSnapshot
 	}
@@ -114,7 +114,7 @@ func parseSnapshot(data []byte, limit int) (*Producers, error) {
 	if err := parseSnapshotAppendix(data, producers); err != nil {
 		return nil, err
 	}
-	t := NewProducers(limit)
+	t := newProducerTable(limit)
 	for i := range producers {
 		if t.find(producers[i].id) != nil {
 			return nil, fmt.Errorf("%w: producer %d is listed twice", errSnapshot, producers[i].id)
@@ -136,7 +136,7 @@ func parseSnapshotEntry(data []byte) producer {
 	last := protocol.Offset(binary.BigEndian.Uint64(data[14:]))
 	if last >= 0 {
 		p.updated = last
-		p.remember(BatchMeta{
+		p.remember(recentBatch{
 			BaseOffset:   last - protocol.Offset(int32(binary.BigEndian.Uint32(data[22:]))),
 			LastOffset:   last,
 			LastSequence: int32(binary.BigEndian.Uint32(data[10:])),
@@ -178,9 +178,9 @@ func parseSnapshotAppendix(data []byte, producers []producer) error {
 	return nil
 }
 
-func parseSnapshotBatch(data []byte) BatchMeta {
+func parseSnapshotBatch(data []byte) recentBatch {
 	last := protocol.Offset(binary.BigEndian.Uint64(data[4:]))
-	return BatchMeta{
+	return recentBatch{
 		BaseOffset:   last - protocol.Offset(int32(binary.BigEndian.Uint32(data[12:]))),
 		LastOffset:   last,
 		LastSequence: int32(binary.BigEndian.Uint32(data)),

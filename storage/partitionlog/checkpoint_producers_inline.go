@@ -16,14 +16,14 @@ import (
 //	                last sequence - that of the batch before
 
 // sorted returns the producers by ascending id.
-func (t *Producers) sorted() []*producer {
+func (t *producerTable) sorted() []*producer {
 	producers := make([]*producer, 0, t.Len())
 	t.each(func(p *producer) { producers = append(producers, p) })
 	slices.SortFunc(producers, func(a, b *producer) int { return cmp.Compare(a.id, b.id) })
 	return producers
 }
 
-func encodeInlineProducers(t *Producers) (data []byte) {
+func encodeInlineProducers(t *producerTable) (data []byte) {
 	put := func(values ...int64) {
 		for _, value := range values {
 			data = binary.AppendVarint(data, value)
@@ -42,14 +42,14 @@ func encodeInlineProducers(t *Producers) (data []byte) {
 	return data
 }
 
-func parseInlineProducers(data []byte, limit int) (*Producers, error) {
-	t, d := NewProducers(limit), newDecoder(data)
+func parseInlineProducers(data []byte, limit int) (*producerTable, error) {
+	t, d := newProducerTable(limit), newDecoder(data)
 	for d.Len() > 0 {
 		p := producer{
 			id: d.Varint(), epoch: int16(d.Varint()), coordinatorEpoch: int32(d.Varint()), lastTimestamp: d.Varint(),
 			txnFirstOffset: protocol.Offset(d.Varint()), updated: protocol.Offset(d.Varint()),
 		}
-		var m BatchMeta
+		var m recentBatch
 		for n := d.Varint(); n > 0 && !d.Failed(); n-- {
 			m.LastOffset = p.updated + protocol.Offset(d.Varint())
 			m.BaseOffset = m.LastOffset - protocol.Offset(d.Varint())

@@ -8,8 +8,20 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// State is the durable state of a log at a checkpoint. To all other packages it is opaque bytes. Every copy
-// of it in the write-ahead log takes space, so it has only what the files do not contain:
+// The versions of a State.
+const (
+	stateVersion             = 1
+	stateVersionBehind       = 2
+	stateVersionTransactions = 3
+	stateVersionFuture       = 4
+	stateVersionRemote       = 5
+	stateVersionEviction     = 6
+	stateVersionShared       = 7
+	stateVersionErased       = 8
+)
+
+// state is the durable state of a log at a checkpoint. Every copy of it in the write-ahead log takes space,
+// so it has only what the files do not contain:
 //
 //	version                 uint8    1
 //	log start               varint   offsets and positions are never negative
@@ -26,7 +38,7 @@ import (
 //	snapshot offset + 1     varint   of the producer snapshot, 0: no producers
 //	number of epochs        varint
 //	  epoch, start          varint, varint   each as the difference from the one before
-//	end of the producers    varint   from version 2 on, see producerTracker; in version 1 it is the end
+//	end of the producers    varint   from version 2 on, which may be behind; in version 1 it is the end
 //	aborted entries, CRC    varint, uint32   of its .txnindex; from version 3 on, as what follows
 //	open transactions       varint   number of those at the end, if the producers are behind it; else 0
 //	  producer id, first    varint, varint   in the order of the first offsets, each the difference from the
@@ -44,21 +56,6 @@ import (
 // local records wait for the replica to see them there. Version 7 is the usual one for a log
 // that is attached to the shared log. Version 8 has the same fields, and says that the first segment may
 // begin with a hole (erase.go).
-type State []byte
-
-// The versions of a State.
-const (
-	stateVersion             = 1
-	stateVersionBehind       = 2
-	stateVersionTransactions = 3
-	stateVersionFuture       = 4
-	stateVersionRemote       = 5
-	stateVersionEviction     = 6
-	stateVersionShared       = 7
-	stateVersionErased       = 8
-)
-
-// state is a decoded State.
 type state struct {
 	start, end     protocol.Offset
 	first          protocol.Offset
@@ -75,9 +72,9 @@ type state struct {
 }
 
 // emptyState is that of a log to which nothing was ever appended.
-func emptyState() state { return state{active: newIndexBuilder(0), snapshotOffset: noOffset} }
+func emptyState() state { return state{active: newIndexBuilder(0), snapshotOffset: protocol.NoOffset} }
 
-func (s *state) encode() State {
+func (s *state) encode() []byte {
 	a := &s.active
 	data := make([]byte, 0, 96+8*len(s.epochs))
 	version := s.version()
@@ -137,7 +134,7 @@ func (s *state) version() byte {
 var errState = errors.New("not a partition log state")
 
 // decodeState reads what encode writes.
-func decodeState(data State) (state, error) {
+func decodeState(data []byte) (state, error) {
 	body := withoutChecksum(data)
 	if body == nil {
 		return state{}, errState

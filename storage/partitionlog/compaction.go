@@ -39,7 +39,7 @@ type Compaction struct {
 
 	view      *View
 	config    Config
-	producers *Producers
+	producers *producerTable
 	from, to  protocol.Offset // what is dirty
 	dirty     int64           // bytes of the segments in which that lies from first on
 	end       protocol.Offset // what this pass has in its map ends here

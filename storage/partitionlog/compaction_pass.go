@@ -57,7 +57,7 @@ func (c *Compaction) selectRange() error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	c.view, c.config, c.producers = l.View(), l.config, l.producers.table.Clone()
+	c.view, c.config, c.producers = l.View(), l.config, new(l.producers.table.Clone())
 	dirty := l.local.dirtyRange(c.now, l.config.MinCompactionLagMs)
 	purgeDue := l.deadline.purgeDue(c.now, dirty)
 	c.from, c.to = dirty.from, min(dirty.to, c.producers.open.stable(0, dirty.to))

@@ -79,20 +79,19 @@ const (
 // a start.
 const defaultIndexLag = 256 << 10
 
-const (
-	// defaultMaxProducers is far above what well-behaved clients need; it bounds memory to about 20 MB.
-	defaultMaxProducers = 100_000
-	// maxSegmentBytes is the largest position in Kafka's 32-bit offset index.
-	maxSegmentBytes = math.MaxInt32
-)
+// defaultMaxProducers is far above what well-behaved clients need; it bounds memory to about 20 MB.
+const defaultMaxProducers = 100_000
+
+// maxSegmentBytes is the largest position in Kafka's 32-bit offset index.
+const maxSegmentBytes = math.MaxInt32
 
 // DefaultConfig returns Kafka's defaults: segments of 1 GiB or a week, seven days of retention.
 func DefaultConfig() Config {
-	return Config{RetentionBytes: -1, RetentionMs: defaultSegmentMs}.withDefaults()
+	return withDefaults(Config{RetentionBytes: -1, RetentionMs: defaultSegmentMs})
 }
 
 // withDefaults fills in the defaults and limits values that the file formats cannot hold.
-func (c Config) withDefaults() Config {
+func withDefaults(c Config) Config {
 	if c.SegmentBytes <= 0 {
 		c.SegmentBytes = defaultSegmentBytes
 	}

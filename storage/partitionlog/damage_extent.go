@@ -146,8 +146,7 @@ func (unopenedFile) Close() error { return nil }
 func (s *Segment) acquireForRead() (*handle, error) {
 	h, err := s.acquire()
 	if isDamage(err) {
-		h, err = &handle{file: unopenedFile{err: err}}, nil
-		h.refs.Store(1)
+		return new(handle).init(unopenedFile{err: err}), nil
 	}
 	return h, err
 }

@@ -5,9 +5,6 @@ import "github.com/chronik-go/chronik/storage/vfs"
 // repairStepBytes is about how much a Repair holds in memory, and writes in one step.
 const repairStepBytes = 4 << 20
 
-// nameSpool names the file of a spool for a moment.
-const nameSpool = "chronik-repair"
-
 // spool holds the batches of a Repair until all are known to fit. Those before the last repairStepBytes are
 // in a file without a name, so nothing is left of them when it is closed.
 type spool struct {

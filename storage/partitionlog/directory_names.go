@@ -28,6 +28,7 @@ const (
 	namePurged   = "chronik-purged"
 	nameKeys     = "chronik-keys"
 	nameGivenUp  = "chronik-given-up"
+	nameSpool    = "chronik-repair" // only for a moment, like nameKeys
 )
 
 // segmentSuffixes are the files that belong to one segment, the log first.

@@ -120,17 +120,31 @@ func (s *Segment) readErasure() (*erasure, error) {
 	if vfs.IsNoSpace(err) {
 		return nil, err
 	}
-	if err != nil || data[0] != erasedVersion || withoutChecksum(data) == nil {
+	if err != nil {
 		return nil, nil
+	}
+	return parseErasure(data, size), nil
+}
+
+// parseErasure reads the header at the beginning of a file of that size. It returns nil if that is damaged.
+func parseErasure(data []byte, size int64) *erasure {
+	if len(data) < erasedHeaderBytes || data[0] != erasedVersion ||
+		withoutChecksum(data[:erasedHeaderBytes]) == nil {
+		return nil
 	}
 	e := &erasure{pending: true}
 	for i, field := range e.fields() {
 		*field = int64(binary.BigEndian.Uint64(data[1+8*i:]))
 	}
 	if size > erasedHeaderBytes+e.restBytes {
-		return e.completed(), nil
+		return e.completed()
 	}
-	return e, nil
+	return e
+}
+
+// isRest reports whether data is the rest of the cut batch, intact.
+func (e *erasure) isRest(data []byte) bool {
+	return int64(crc32.Checksum(data, castagnoli)) == e.restCRC
 }
 
 // loadErased returns the erasure of the segment, and the verified rest of the cut batch. Both may be nil.
@@ -147,7 +161,7 @@ func (s *Segment) loadErased() (*erasure, batch.Batch, error) {
 	}
 	rest, _, err := s.readErased(erasedHeaderBytes, stored.restBytes)
 	switch {
-	case err == nil && int64(crc32.Checksum(rest, castagnoli)) == stored.restCRC:
+	case err == nil && stored.isRest(rest):
 		if stored != current {
 			s.setErased(stored)
 		}

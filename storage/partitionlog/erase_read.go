@@ -109,8 +109,7 @@ func (sp *span) cutRegion(hole *erasure, rest batch.Batch, q query) Region {
 	if q.to > hole.end.offset {
 		region.Omitted = max(0, min(int64(q.maxBytes-len(rest)), sp.size-hole.end.position))
 	}
-	region.handle = &handle{file: &cutFile{rest: rest, position: region.Position}}
-	region.handle.refs.Store(1)
+	region.handle = new(handle).init(&cutFile{rest: rest, position: region.Position})
 	return region
 }
 

@@ -67,9 +67,7 @@ const maxOpenFiles = 1 << 16
 // for others; spare returns their number. A caller that takes such a descriptor calls Fit afterwards, so that
 // one is always free for the next caller.
 func (c *HandleCache) Borrow(spare func() int) {
-	c.files.mu.Lock()
-	defer c.files.mu.Unlock()
-	c.files.more = func() int64 { return max(0, min(int64(spare()/2), maxOpenFiles-c.files.limit)) }
+	c.files.borrow(func() int64 { return max(0, min(int64(spare()/2), maxOpenFiles-c.files.limit)) })
 }
 
 // Fit closes the files that are too many since others have taken descriptors.
@@ -111,7 +109,7 @@ func (f *files) flushing() *progress.Mutex {
 // slot is the place of one resource in a pool.
 type slot struct {
 	cost   int64
-	place  int         // in pool.slots, guarded by the pool; -1 while it is not in there
+	place  int         // in the slots of the pool, from 1 on; 0 outside. The pool guards it.
 	recent atomic.Bool // used since it was picked last
 	costly atomic.Bool // dropping it costs an fsync
 	drop   func()      // releases the pool's reference; called once, without the pool's lock
@@ -138,6 +136,14 @@ type pool struct {
 // picks is how many resources are looked at for one that has to go.
 const picks = 8
 
+// borrow lets the pool exceed its limit by what more returns at each moment.
+func (p *pool) borrow(more func() int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.more = more
+}
+
+// total returns the cost of all resources in the pool.
 func (p *pool) total() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -149,8 +155,8 @@ func (p *pool) total() int64 {
 func (p *pool) add(s *slot) {
 	p.mu.Lock()
 	s.recent.Store(true)
-	s.place = len(p.slots)
 	p.slots = append(p.slots, s)
+	s.place = len(p.slots)
 	p.used += s.cost
 	p.evict(s)
 }
@@ -205,21 +211,23 @@ func (p *pool) next(keep *slot) (best *slot) {
 // take removes a slot. The caller holds the lock.
 func (p *pool) take(s *slot) {
 	last := len(p.slots) - 1
-	p.slots[s.place] = p.slots[last]
-	p.slots[s.place].place = s.place
+	p.slots[s.place-1] = p.slots[last]
+	p.slots[last].place = s.place
 	p.slots[last] = nil
 	p.slots = p.slots[:last]
-	s.place = -1
+	s.place = 0
 	p.used -= s.cost
 }
 
-// remove takes s out of the pool and reports whether it was there. If so, the caller must call s.drop.
-func (p *pool) remove(s *slot) bool {
+// remove takes s out of the pool and drops it, unless the pool has done so before.
+func (p *pool) remove(s *slot) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s.place < 0 {
-		return false
+	present := s.place > 0
+	if present {
+		p.take(s)
 	}
-	p.take(s)
-	return true
+	p.mu.Unlock()
+	if present {
+		s.drop()
+	}
 }

@@ -17,16 +17,22 @@ import (
 // write until a sync that covers all writes the handle stays open, whatever the cache does, and is returned
 // to everybody who opens the segment.
 type handle struct {
-	file  vfs.File
-	mixed *mixedFile // file, if it is one
-	refs  atomic.Int32
-	slot  slot
+	file vfs.File
+	refs atomic.Int32
+	slot slot
 	// orphaned says that the file was removed, and that a Repair has created another one.
 	orphaned atomic.Bool
 
 	mu           sync.Mutex
 	begun, ended uint64 // writes
 	unsynced     bool   // the handle keeps a reference to itself until the next fsync
+}
+
+// init makes h the handle of a file, with one reference.
+func (h *handle) init(file vfs.File) *handle {
+	h.file = file
+	h.refs.Store(1)
+	return h
 }
 
 // retain adds a user, unless the file is closed or about to be.
@@ -42,6 +48,7 @@ func (h *handle) retain() bool {
 	}
 }
 
+// release ends one use. The last one closes the file.
 func (h *handle) release() {
 	switch n := h.refs.Add(-1); {
 	case n == 0:
@@ -64,10 +71,25 @@ func (s *Segment) write(h *handle, do func() error) error {
 		}
 	}
 	err := do()
-	h.mu.Lock()
-	h.ended++
-	h.mu.Unlock()
+	h.end()
 	return err
+}
+
+// end notes that a write has ended.
+func (h *handle) end() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.ended++
+}
+
+// pinned reports whether the handle has writes that are not synced.
+func (h *handle) pinned() bool { return h.slot.costly.Load() }
+
+// retainIfPinned adds a user of a handle with unsynced writes, and reports whether it has done so.
+func (h *handle) retainIfPinned() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.unsynced && h.retain()
 }
 
 // begin notes that a write begins, and reports whether it is the first since a sync.
@@ -114,16 +136,10 @@ func (h *handle) unpin(writes uint64) {
 
 // writtenTo returns the handle that has to be synced, with a reference, nil if there is none.
 func (s *Segment) writtenTo() *handle {
-	h := s.written.Load()
-	if h == nil || h.orphaned.Load() {
-		return nil
+	if h := s.written.Load(); h != nil && !h.orphaned.Load() && h.retainIfPinned() {
+		return h
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if !h.unsynced || !h.retain() {
-		return nil
-	}
-	return h
+	return nil
 }
 
 // sync makes the data of the log file durable. Flushes and the sorter both call it, and the kernel
@@ -164,7 +180,7 @@ func (s *Segment) writeBack(h *handle, from, to SegmentPosition) {
 func (s *Segment) drop(h *handle) {
 	s.handle.CompareAndSwap(h, nil)
 	switch {
-	case !h.slot.costly.Load():
+	case !h.pinned():
 	case s.gone.Load():
 		h.unpin(anyWrites)
 	default:

@@ -111,7 +111,7 @@ func TestManifestComesBack(t *testing.T) {
 }
 
 func FuzzSnapshot(f *testing.F) {
-	table := NewProducers(10)
+	table := newProducerTable(10)
 	table.Update(sent(3, 1, 2, 3, 4))
 	table.Update(sent(8, 2, 2, 3, 4))
 	f.Add(encodeSnapshot(table)[6:])

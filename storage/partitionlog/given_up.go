@@ -46,19 +46,6 @@ func readGivenUp(fs vfs.FS, name string, whole offsetRange) []offsetRange {
 	return ranges
 }
 
-// givenUp returns the ranges that the file lists after the salvage.
-func (s *Salvage) givenUp() (ranges []offsetRange) {
-	if s.has(nameGivenUp) {
-		ranges = readGivenUp(s.in.FS, s.in.Dir+"/"+nameGivenUp, offsetRange{s.state.start, s.state.end})
-	}
-	for _, f := range s.Findings {
-		if s.in.NeedsConfirmation && f.Base < f.Next && !f.Uploaded {
-			ranges = append(ranges, offsetRange{f.Base, f.Next})
-		}
-	}
-	return ranges
-}
-
 // doubtGivenUp lists the ranges of a log that has just been registered.
 func (o *opening) doubtGivenUp() {
 	l, s := o.log, o.log.files.shared

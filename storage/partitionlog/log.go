@@ -50,7 +50,7 @@ func (l *Log) View() *View { return l.view.Load() }
 func (l *Log) Producers() *Producers {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.producers.table.Clone()
+	return &Producers{l.producers.table.Clone()}
 }
 
 // ExpireProducers drops the producers without an open transaction whose last record is older than before
@@ -78,7 +78,7 @@ func (l *Log) Reconfigure(c Config) error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	c = c.withDefaults()
+	c = withDefaults(c)
 	c.TopicID, c.Handles, c.shared, c.group = l.config.TopicID, l.config.Handles, l.config.shared, l.config.group
 	c.Topic, c.Partition, c.Cache = l.config.Topic, l.config.Partition, l.config.Cache
 	l.config = c

@@ -150,7 +150,7 @@ func TestRollsWhereRelativeOffsetsEnd(t *testing.T) {
 }
 
 func TestJitterSpreadsRollsAndIsTheSameAgain(t *testing.T) {
-	c := Config{SegmentMs: 1000, SegmentJitterMs: 300}.withDefaults()
+	c := withDefaults(Config{SegmentMs: 1000, SegmentJitterMs: 300})
 	seen := map[int64]bool{}
 	for base := protocol.Offset(0); base < 100; base++ {
 		after := c.rollAfterMs(base)

@@ -55,7 +55,7 @@ type world struct {
 	// The model: what the log holds after applied commands.
 	batches   []batch.Batch
 	start     protocol.Offset
-	producers *Producers
+	producers *producerTable
 
 	pending func() (State, error) // a capture that is not flushed yet
 	pendAt  int
@@ -65,7 +65,7 @@ type world struct {
 func runModel(t *testing.T, seed uint64) error {
 	w := &world{rng: rand.New(rand.NewPCG(seed, 1)), fs: newMem(t), now: 1000}
 	w.config = w.randomConfig()
-	w.producers = NewProducers(w.config.withDefaults().MaxProducers)
+	w.producers = newProducerTable(withDefaults(w.config).MaxProducers)
 	var err error
 	if w.log, err = Open(w.disk(), testDir, w.config, nil, Boot); err != nil {
 		return err

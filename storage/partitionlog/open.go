@@ -23,7 +23,7 @@ import (
 // together with the manifest; a directory of another topic; an existing log for which there is no state,
 // because that means that the write-ahead log was lost.
 func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
-	c = c.withDefaults()
+	c = withDefaults(c)
 	if c.Handles == nil {
 		c.Handles = NewHandleCache(0, 0)
 	}

@@ -74,3 +74,33 @@ func (o *opening) repairDerivedFiles() error {
 	_ = f.rewriteProgress() // After a failure, the next Open finds it damaged again.
 	return nil
 }
+
+// Settle completes an interrupted promotion of a future log and an interrupted swap of segments, as Open
+// does, for a log that may be too damaged to be opened.
+func Settle(fs vfs.FS, dir string, c Config, from State) error {
+	s, err := decodeState(from)
+	if err != nil {
+		return err
+	}
+	f := &files{fs: fs, dir: dir, handles: NewHandleCache(0, 0)}
+	o := opening{state: s, log: &Log{files: f, config: c}}
+	f.own()
+	if err := o.recoverFutures(); err != nil {
+		return err
+	}
+	if _, err := vfs.ReadFile(fs, f.path(nameProgress), maxProgressBytes); err != nil {
+		return nil // No swap is known.
+	}
+	if err := o.list(); err != nil {
+		return err
+	}
+	fresh, err := o.finishSwap()
+	if err != nil || fresh == nil {
+		return err
+	}
+	manifest, err := o.readManifest()
+	if err != nil {
+		return err
+	}
+	return o.keepSwap(manifest, fresh)
+}

@@ -54,7 +54,7 @@ func TestLocalLogReplacesSegmentsWithoutChangingAView(t *testing.T) {
 }
 
 func TestReplayOverridesTheSegmentSize(t *testing.T) {
-	l, config := newLocal(t, 0), Config{SegmentBytes: 1}.withDefaults()
+	l, config := newLocal(t, 0), withDefaults(Config{SegmentBytes: 1})
 	l.add(batchOf(0, 1, 10), 100)
 	if !l.shouldRoll(batchOf(1, 1, 10), &config) {
 		t.Error("a full segment goes on")
@@ -91,11 +91,11 @@ func TestOnlyTheLargeIndexesExceedTheBudgetOfAShard(t *testing.T) {
 }
 
 func TestProducerTrackerTakesEachBatchOnceAndInOrder(t *testing.T) {
-	p := producerTracker{table: NewProducers(10)}
+	p := producerTracker{table: newProducerTable(10)}
 	p.update(sent(5, 1, 0, 0, 1))
 	p.update(sent(0, 2, 0, 0, 2))
 	p.update(sent(0, 3, 0, 0, 2))
-	if p.install(NewProducers(10), 1); p.end != 2 || p.table.Len() != 1 {
+	if p.install(newProducerTable(10), 1); p.end != 2 || p.table.Len() != 1 {
 		t.Errorf("got %d producers up to %d, want 1 up to 2", p.table.Len(), p.end)
 	}
 	p.open = p.open.with(7, 1)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
-	"math/rand/v2"
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -88,11 +87,11 @@ func TestMarkersEndTransactions(t *testing.T) {
 		BaseOffset: 5, Producer: &batch.Producer{ID: 1, Epoch: 2, Sequence: 0}, Transactional: true,
 	}, batch.Record{})
 	table.Update(open)
-	if p := table.find(1); p.txnFirstOffset != 5 {
+	if p := table.table.find(1); p.txnFirstOffset != 5 {
 		t.Fatalf("got %+v", p)
 	}
 	table.Update(marker(6, 1, 2, 44))
-	p := table.find(1)
+	p := table.table.find(1)
 	if p.txnFirstOffset != noOffset || p.coordinatorEpoch != 44 || p.lastTimestamp != 70 || p.count != 1 {
 		t.Errorf("got %+v", p)
 	}
@@ -102,60 +101,6 @@ func TestMarkersEndTransactions(t *testing.T) {
 	}
 	if _, err := table.CheckSequence(1, 3, 0, 0); err != nil {
 		t.Errorf("first of the new epoch: got %v", err)
-	}
-}
-
-func TestClonesGoTheirOwnWay(t *testing.T) {
-	rng := rand.New(rand.NewPCG(5, 5))
-	tables := []*Producers{NewProducers(1000)}
-	wants := [][]batch.Batch{nil}
-	for i := range 3000 {
-		k := rng.IntN(len(tables))
-		if rng.IntN(100) == 0 && len(tables) < 8 {
-			tables = append(tables, tables[k].Clone())
-			wants = append(wants, append([]batch.Batch(nil), wants[k]...))
-		}
-		b := sent(protocol.Offset(i), rng.Int64N(300), int16(rng.IntN(3)), rng.Int32N(1000), 1)
-		tables[k].Update(b)
-		wants[k] = append(wants[k], b)
-	}
-	for k, table := range tables {
-		fresh := NewProducers(1000)
-		for _, b := range wants[k] {
-			fresh.Update(b)
-		}
-		if !bytes.Equal(encodeSnapshot(table), encodeSnapshot(fresh)) {
-			t.Errorf("table %d of %d differs from one that was never cloned", k, len(tables))
-		}
-	}
-}
-
-func TestTableIsBoundedByWhoWasSilentLongest(t *testing.T) {
-	table := NewProducers(64)
-	for i := range int64(64) {
-		table.Update(sent(protocol.Offset(i), i, 0, 0, 1))
-	}
-	table.Update(sent(64, 0, 0, 1, 1)) // producer 0 speaks again
-	table.Update(sent(65, 1000, 0, 0, 1))
-	if table.Len() != 61 {
-		t.Errorf("got %d producers, want the limit less a sixteenth", table.Len())
-	}
-	for id, want := range map[int64]bool{0: true, 1: false, 4: false, 5: true, 1000: true} {
-		if got := table.find(id) != nil; got != want {
-			t.Errorf("producer %d: got %v, want %v", id, got, want)
-		}
-	}
-}
-
-func TestExpirySparesOpenTransactions(t *testing.T) {
-	table := NewProducers(10)
-	for id := range int64(4) {
-		o := batch.Options{BaseOffset: protocol.Offset(id), Producer: &batch.Producer{ID: id}}
-		o.Transactional = id == 0
-		table.Update(batch.Build(o, batch.Record{Timestamp: 100 * id}))
-	}
-	if n := table.Expire(200); n != 1 || table.find(0) == nil || table.find(1) != nil || table.find(2) == nil {
-		t.Errorf("got %d expired", n)
 	}
 }
 
@@ -176,13 +121,14 @@ func TestSnapshotKeepsAllFiveBatches(t *testing.T) {
 		table.Update(sent(protocol.Offset(i), 4, 1, i, 1))
 	}
 	table.Update(sent(9, -7+8, 1, 0, 3))
-	back, err := parseSnapshot(encodeSnapshot(table), 100)
+	parsed, err := parseSnapshot(encodeSnapshot(&table.table), 100)
 	must(t, err)
+	back := &Producers{*parsed}
 	original, err := back.CheckSequence(4, 1, 1, 1)
 	if err != nil || original == nil || original.BaseOffset != 1 {
 		t.Errorf("got %v, %v", original, err)
 	}
-	if !bytes.Equal(encodeSnapshot(back), encodeSnapshot(table)) {
+	if !bytes.Equal(encodeSnapshot(&back.table), encodeSnapshot(&table.table)) {
 		t.Error("the table differs")
 	}
 }
@@ -202,13 +148,14 @@ func kafkaSnapshot() []byte {
 }
 
 func TestReadsKafkasSnapshot(t *testing.T) {
-	table, err := parseSnapshot(kafkaSnapshot(), 10)
+	parsed, err := parseSnapshot(kafkaSnapshot(), 10)
 	must(t, err)
+	table := &Producers{*parsed}
 	original, err := table.CheckSequence(1, 2, 2, 3)
 	if err != nil || original == nil || *original != (BatchMeta{3, 4, 3, 5}) {
 		t.Errorf("got %+v, %v", original, err)
 	}
-	ours := encodeSnapshot(table)
+	ours := encodeSnapshot(&table.table)
 	if !bytes.Equal(ours[6:][:4+snapshotEntrySize], kafkaSnapshot()[6:]) {
 		t.Errorf("got %v, want Kafka's bytes first", ours)
 	}

@@ -13,7 +13,7 @@ import (
 // Restore appends batches to the moment when its last chunk, or the entries that it was ahead of, have
 // arrived. open is never behind: it has the transactions that are open at the end of the log.
 type producerTracker struct {
-	table *Producers
+	table *producerTable
 	end   protocol.Offset
 	open  openTransactions
 }
@@ -38,7 +38,7 @@ func (p *producerTracker) updateAll(data []byte, from protocol.Offset) protocol.
 }
 
 // install takes the table of a snapshot transfer, which reflects the batches below end, unless it is older.
-func (p *producerTracker) install(table *Producers, end protocol.Offset) {
+func (p *producerTracker) install(table *producerTable, end protocol.Offset) {
 	if p.end <= end {
 		table.version = p.table.version + 1 // no snapshot of the old table may pass for this one
 		p.table, p.end = table, end

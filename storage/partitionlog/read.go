@@ -55,8 +55,8 @@ func (r Region) Gone() bool { return r.Segment != nil && r.Segment.gone.Load() &
 // HoldsDeletedFile is like Gone, but also counts the files of the shared log, and bytes that wait for
 // their erasure.
 func (r Region) HoldsDeletedFile() bool {
-	return r.Gone() || r.readers != nil && r.Segment.inHole(r.Position) ||
-		r.handle != nil && r.handle.mixed != nil && r.handle.mixed.pieces.Gone()
+	m := mixedOf(r.handle)
+	return r.Gone() || r.readers != nil && r.Segment.inHole(r.Position) || m != nil && m.pieces.Gone()
 }
 
 // Remote reports whether the bytes have come from a bucket.
@@ -72,7 +72,7 @@ func (r Region) ReadAt(p []byte, offset int64) (int, error) {
 		p = p[:r.Length-offset]
 	}
 	file, position := io.ReaderAt(r.handle.file), r.Position+offset
-	if m := r.handle.mixed; m != nil && m.pieces.HasDeferred() {
+	if m := mixedOf(r.handle); m != nil && m.pieces.HasDeferred() {
 		file, position = &m.pieces, position-m.from
 	}
 	n, err := file.ReadAt(p, position)
@@ -96,19 +96,21 @@ func (r Region) Fd() (uintptr, bool) {
 // Memory returns the next bytes from an offset on if the region has verified them in memory, and else nil.
 // They are valid until Release.
 func (r Region) Memory(offset int64) []byte {
-	if r.handle == nil || r.handle.mixed == nil {
+	m := mixedOf(r.handle)
+	if m == nil {
 		return nil
 	}
-	data := r.handle.mixed.pieces.Memory(r.Position + offset - r.handle.mixed.from)
+	data := m.pieces.Memory(r.Position + offset - m.from)
 	return data[:min(int64(len(data)), r.Length-offset)]
 }
 
 // Align returns how many of size bytes from an offset on ReadAt reads at the least cost.
 func (r Region) Align(offset, size int64) int64 {
-	if r.handle == nil || r.handle.mixed == nil {
+	m := mixedOf(r.handle)
+	if m == nil {
 		return size
 	}
-	return r.handle.mixed.pieces.Align(r.Position+offset-r.handle.mixed.from, size)
+	return m.pieces.Align(r.Position+offset-m.from, size)
 }
 
 // Piece says how to send the region from an offset on. If ok is set, the next size bytes lie at position in
@@ -118,7 +120,7 @@ func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) 
 		return 0, 0, min(copied, r.Length) - offset, false
 	}
 	file, position, size := r.handle.file, r.Position+offset, r.Length-offset
-	if m := r.handle.mixed; m != nil {
+	if m := mixedOf(r.handle); m != nil {
 		file, position, size = m.pieces.Next(position - m.from)
 	} else if !vfs.MayLend(file) {
 		file = nil
@@ -243,14 +245,15 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 			defer own.finish(&region)
 		}
 	}
+	m := mixedOf(h)
 	switch {
-	case h.mixed != nil && good > 0:
-		h.mixed.pieces.Verified = true
-		good, err = h.mixed.pin(at, good, nil, first.base)
-	case h.mixed != nil:
-		h.mixed.pieces.IsConsumer, h.mixed.pieces.IsSent = q.isAhead || !q.requested.IsZero(), !q.isAhead
-		h.mixed.pieces.IsRepair, h.mixed.pieces.IsCopied = q.isRepair, q.isCopied
-		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end, large), sp, first.base)
+	case m != nil && good > 0:
+		m.pieces.Verified = true
+		good, err = m.pin(at, good, nil, first.base)
+	case m != nil:
+		m.pieces.IsConsumer, m.pieces.IsSent = q.isAhead || !q.requested.IsZero(), !q.isAhead
+		m.pieces.IsRepair, m.pieces.IsCopied = q.isRepair, q.isCopied
+		good, err = m.pin(at, sp.withoutPartialBatch(end, large), sp, first.base)
 	case good == 0:
 		good, err = sp.verifyRange(h.file, at, end, first.base)
 	}
@@ -265,7 +268,7 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		region.copied = int32(first.size)
 	}
 	if large && end-at >= int64(q.maxBytes) && sp.size-end >= minLargeRead &&
-		(h.mixed == nil || !h.mixed.pieces.IsMostlySmall()) {
+		(m == nil || !m.pieces.IsMostlySmall()) {
 		region.view, region.maxBytes = sp.view, q.maxBytes
 	}
 	return region, nil

@@ -67,7 +67,7 @@ func (v *verification) isFresh() bool { return v != nil && time.Since(v.begun) <
 // finish publishes the result of a read. The region is empty if the read has failed. One with deferred
 // batches has no result for others.
 func (v *verification) finish(region *Region) {
-	if h := region.handle; h == nil || h.mixed == nil || !h.mixed.pieces.HasDeferred() {
+	if m := mixedOf(region.handle); m == nil || !m.pieces.HasDeferred() {
 		v.start, v.good = region.Position, region.Position+region.Length
 		v.end = v.good + region.Omitted
 	}

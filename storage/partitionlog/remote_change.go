@@ -49,7 +49,7 @@ func DecodeRemoteChange(data []byte) (*RemoteChange, error) {
 	kind := d.Uvarint()
 	c := &RemoteChange{
 		Kind: RemoteKind(kind), Number: d.Uvarint(), Version: d.Uvarint(), Offset: d.offset(),
-		Segments: d.segments(),
+		Segments: decodeSegments(&d),
 	}
 	known := kind >= uint64(RemoteAdd) && kind <= uint64(RemoteAdopt)
 	if !d.Done() || !known || c.Kind == RemoteAdd && len(c.Segments) != 1 {

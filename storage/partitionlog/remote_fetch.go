@@ -199,5 +199,5 @@ func (p *cachedPart) from(start protocol.Offset) *View {
 
 // abortedFrom returns the aborted transactions that may have records in the part from an offset on.
 func (p *cachedPart) abortedFrom(from protocol.Offset) []AbortedTransaction {
-	return p.aborted.between(from, p.view.end)
+	return abortedBetween(p.aborted, from, p.view.end)
 }

@@ -20,14 +20,25 @@ const (
 
 func remoteName(number uint64) string { return fileName(protocol.Offset(number), suffixRemote) }
 
+// file returns the content of the file of a table.
+func (t *remoteTable) file() []byte { return withChecksum(t.encode([]byte{remoteVersion})) }
+
+// parseRemoteFile reads what file writes. It returns nil if that is damaged.
+func parseRemoteFile(data []byte) *remoteTable {
+	d := checked(data, remoteVersion)
+	if table := decodeTable(&d); d.Done() {
+		return table
+	}
+	return nil
+}
+
 // writeRemote writes the captured table unless its file is durable already.
 func (c *capture) writeRemote() error {
 	if c.remote == nil || c.files.remoteDurable.Load() == c.remote.number {
 		return nil
 	}
 	c.files.note(&c.files.remotes, protocol.Offset(c.remote.number))
-	data := withChecksum(c.remote.encode([]byte{remoteVersion}))
-	return c.files.replace(remoteName(c.remote.number), data, true)
+	return c.files.replace(remoteName(c.remote.number), c.remote.file(), true)
 }
 
 // loadRemote reads the table that the state names.
@@ -41,13 +52,25 @@ func (o *opening) loadRemote() error {
 	if err != nil {
 		return requiredFileError(name, err)
 	}
-	d := checked(data, remoteVersion)
-	table := d.table()
-	if !d.Done() || table.number != number {
+	table := parseRemoteFile(data)
+	if table == nil || table.number != number {
 		return &CorruptError{File: name, Reason: "it is no table of remote segments"}
 	}
 	l.remote = table.from(o.state.remoteStart)
 	l.eviction.allowed = o.state.evictTo
 	l.files.remoteDurable.Store(number)
 	return nil
+}
+
+// recoverRemoteTable replaces a lost table by the segments that the bucket has, if they reach the local part
+// of the log.
+func recoverRemoteTable(number uint64, listed []RemoteSegment, start, local protocol.Offset) *remoteTable {
+	t := &remoteTable{number: number, start: local, end: local}
+	if n := len(listed); n > 0 && listed[n-1].End >= local {
+		t.start, t.end = max(start, listed[0].Base), listed[n-1].End
+		t.segments, t.firstGroup, t.bytes = listed, listed[0].Group, bytesOf(listed)
+		// The leader epochs of the evicted records are lost, as those of adopted segments are.
+		t.adoptedEnd, t.epochs = local, epochs{{0, t.start}}
+	}
+	return t
 }

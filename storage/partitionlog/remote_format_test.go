@@ -39,8 +39,8 @@ func TestTheFirstFormatsOfRemoteSegmentsAreRead(t *testing.T) {
 		number: 4, version: 55, start: 10, end: 300, firstGroup: 3, restored: true, adoptedEnd: 100,
 		segments: segments, epochs: epochs{{0, 10}, {2, 100}}, bytes: 14000,
 	}
-	d := checked(bytesOf(firstTable, withChecksum(table.encode([]byte{remoteVersion}))), remoteVersion)
-	read := d.table()
+	d := checked(bytesOf(firstTable, table.file()), remoteVersion)
+	read := decodeTable(&d)
 	want(read, table, d.Failed())
 
 	index := &remoteIndex{

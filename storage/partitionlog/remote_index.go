@@ -69,7 +69,7 @@ var ErrChanged = errors.New("it is not what was uploaded: its checksum is wrong"
 // decodeRemoteIndex reads the index of a segment. Error: ErrChanged.
 func decodeRemoteIndex(data []byte, of RemoteID) (*remoteIndex, error) {
 	d := checked(data, remoteIndexVersion)
-	segments := d.segments()
+	segments := decodeSegments(&d)
 	if d.Failed() || len(segments) != 1 || segments[0].RemoteID != of {
 		return nil, ErrChanged
 	}

@@ -31,15 +31,15 @@ func (s RemoteScan) Parts(from protocol.Offset, fn func([]byte, []AbortedTransac
 		if crc32.Checksum(data, castagnoli) != part.crc {
 			return ErrChanged
 		}
-		if err := fn(data, index.aborted.between(part.base, part.end)); err != nil {
+		if err := fn(data, abortedBetween(index.aborted, part.base, part.end)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// between returns the aborted transactions that may have records from one offset up to another.
-func (x abortedIndex) between(from, to protocol.Offset) (found []AbortedTransaction) {
+// abortedBetween returns the aborted transactions that may have records from one offset up to another.
+func abortedBetween(x abortedIndex, from, to protocol.Offset) (found []AbortedTransaction) {
 	for n := x.reaching(from); n < x.entries(); n++ {
 		e := x.entry(n)
 		if e.first < to {

@@ -143,11 +143,11 @@ func (t *remoteTable) encode(data []byte) []byte {
 	return encodeSegments(t.epochs.encode(data), t.segments)
 }
 
-// table reads what remoteTable.encode writes.
-func (d *decoder) table() *remoteTable {
+// decodeTable reads what remoteTable.encode writes.
+func decodeTable(d *decoder) *remoteTable {
 	t := &remoteTable{number: d.Uvarint(), version: d.Uvarint(), start: d.offset(), end: d.offset()}
 	t.restored, t.adoptedEnd, t.firstGroup = d.UvarintUpTo(1) == 1, d.offset(), uint32(d.Uvarint())
-	t.epochs, t.segments = d.epochs(), d.segments()
+	t.epochs, t.segments = d.epochs(), decodeSegments(d)
 	t.bytes = bytesOf(t.segments)
 	inside := !slices.ContainsFunc(t.segments, func(s RemoteSegment) bool {
 		return s.End <= t.start || s.End > t.end
@@ -174,8 +174,8 @@ func encodeSegments(data []byte, segments []RemoteSegment) []byte {
 // minEncodedSegment is what an encoded segment takes at least. It limits how many a short input can claim.
 const minEncodedSegment = 11
 
-// segments reads what encodeSegments writes.
-func (d *decoder) segments() []RemoteSegment {
+// decodeSegments reads what encodeSegments writes.
+func decodeSegments(d *decoder) []RemoteSegment {
 	n := d.Count(minEncodedSegment)
 	segments := make([]RemoteSegment, 0, n)
 	for before := (RemoteSegment{}); n > 0 && !d.Failed(); n-- {

@@ -552,9 +552,9 @@ func FuzzRemoteFormats(f *testing.F) {
 	f.Add((&RemoteChange{Kind: RemoteAdopt, Number: 1, Segments: v.Remote().Segments}).Encode(nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		d := newDecoder(data)
-		if table := d.table(); !d.Failed() {
+		if table := decodeTable(&d); !d.Failed() {
 			again := newDecoder(table.encode(nil))
-			if !bytes.Equal(again.table().encode(nil), table.encode(nil)) || again.Failed() {
+			if !bytes.Equal(decodeTable(&again).encode(nil), table.encode(nil)) || again.Failed() {
 				t.Error("a table reads differently the second time")
 			}
 		}

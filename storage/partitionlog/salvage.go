@@ -71,9 +71,9 @@ type Salvage struct {
 
 	in         SalvageInput
 	state      state
-	names      []string   // in the directory
-	foreign    bool       // the directory belongs to another topic
-	producers  *Producers // nil if the table is lost
+	names      []string       // in the directory
+	foreign    bool           // the directory belongs to another topic
+	producers  *producerTable // nil if the table is lost
 	remote     *remoteTable
 	progress   compactionProgress
 	segments   []*salvageSegment
@@ -101,7 +101,7 @@ const openEnd = protocol.Offset(math.MaxInt64)
 // Examine reads all of a log. It completes interrupted renames as Open does, so a caller that must not write
 // passes a file system that discards changes.
 func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
-	in.Config = in.Config.withDefaults()
+	in.Config = withDefaults(in.Config)
 	s := &Salvage{in: in, state: emptyState()}
 	if in.State != nil {
 		if s.state, err = decodeState(in.State); err != nil {

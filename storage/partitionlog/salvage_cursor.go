@@ -22,12 +22,12 @@ func (w *salvageWalk) openCursor(segment *salvageSegment) *salvageCursor {
 	c := &salvageCursor{
 		walk: w, segment: segment, name: path.Join(w.in.Dir, fileName(segment.base, suffixLog)), base: segment.base,
 	}
-	content := span{size: segment.fileBytes}
+	size := segment.fileBytes
 	file, err := w.in.FS.Open(c.name)
 	if w.check(err); err != nil {
-		file, content.size = unopenedFile{err: err}, 0
+		file, size = unopenedFile{err: err}, 0
 	}
-	c.reader = content.scan(file, scanBufferSize)
+	c.reader = newScanner(file, size, scanBufferSize)
 	return c
 }
 

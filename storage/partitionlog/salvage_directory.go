@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"path"
 	"slices"
@@ -61,33 +60,12 @@ func similarIDs(a, b [16]byte) bool {
 	return equal >= len(a)/2
 }
 
-// Settle completes an interrupted promotion of a future log and an interrupted swap of segments, as Open
-// does. The result of Write is meant for the directory after that.
+// Settle calls partitionlog.Settle. The result of Write is meant for the directory after that.
 func (s *Salvage) Settle(fs vfs.FS) error {
 	if s.in.State == nil || s.foreign {
 		return nil
 	}
-	f := &files{fs: fs, dir: s.in.Dir, handles: NewHandleCache(0, 0)}
-	o := opening{state: s.state, log: &Log{files: f, config: s.in.Config}}
-	f.own()
-	if err := o.recoverFutures(); err != nil {
-		return err
-	}
-	if _, err := vfs.ReadFile(fs, f.path(nameProgress), maxProgressBytes); err != nil {
-		return nil // No swap is known.
-	}
-	if err := o.list(); err != nil {
-		return err
-	}
-	fresh, err := o.finishSwap()
-	if err != nil || fresh == nil {
-		return err
-	}
-	manifest, err := o.readManifest()
-	if err != nil {
-		return err
-	}
-	return o.keepSwap(manifest, fresh)
+	return Settle(fs, s.in.Dir, s.in.Config, s.in.State)
 }
 
 func (s *Salvage) has(name string) bool {
@@ -172,15 +150,12 @@ func (s *Salvage) listSegments(manifest []manifestEntry) {
 // readHole reads <base>.erased. If its batch is damaged, a repair may have put that into the segment again.
 func (s *Salvage) readHole(segment *salvageSegment) {
 	data := s.read(fileName(segment.base, suffixErased), maxSegmentBytes)
-	if data == nil {
-		return
-	}
-	hole, _ := newSegment(&files{fs: s.in.FS, dir: s.in.Dir}, segment.base).readErasure() // It was just read.
+	hole := parseErasure(data, int64(len(data)))
 	if hole == nil {
 		return
 	}
 	rest := data[erasedHeaderBytes:min(int64(len(data)), erasedHeaderBytes+hole.restBytes)]
-	if len(rest) > 0 && int64(crc32.Checksum(rest, castagnoli)) == hole.restCRC {
+	if len(rest) > 0 && hole.isRest(rest) {
 		segment.rest = rest
 	} else {
 		hole.end = hole.cut
@@ -215,7 +190,7 @@ func (s *Salvage) checkIndexes(segment *salvageSegment) {
 func (s *Salvage) readProducers() {
 	var err error
 	limit, name := s.in.Config.MaxProducers, fileName(s.state.snapshotOffset, suffixSnapshot)
-	if s.state.snapshotOffset == noOffset {
+	if s.state.snapshotOffset == protocol.NoOffset {
 		s.producers, err = parseInlineProducers(s.state.shared.producers, limit)
 	} else {
 		s.producers, err = parseSnapshot(s.read(name, maxSnapshotBytes), limit)
@@ -234,36 +209,29 @@ func (s *Salvage) readRemote() error {
 		return nil
 	}
 	for _, number := range s.numbered(suffixRemote) {
-		d := checked(s.read(remoteName(uint64(number)), maxRemoteBytes), remoteVersion)
-		if table := d.table(); d.Done() && (table.number == wanted || table.number > wanted && s.in.Tail.Stale) {
+		table := parseRemoteFile(s.read(remoteName(uint64(number)), maxRemoteBytes))
+		if table != nil && (table.number == wanted || table.number > wanted && s.in.Tail.Stale) {
 			s.remote = table.from(s.state.remoteStart)
 		}
 	}
 	if s.remote != nil || wanted == 0 {
 		return nil
 	}
-	t := &remoteTable{number: wanted, start: s.state.start, end: s.state.start}
-	if s.remote = t; s.in.ListBucket != nil && !s.in.IgnoreBucket {
-		uploaded, err := s.in.ListBucket()
+	var uploaded []RemoteSegment
+	if s.in.ListBucket != nil && !s.in.IgnoreBucket {
+		listed, err := s.in.ListBucket()
 		if err != nil {
 			return fmt.Errorf("%s is damaged, and the bucket cannot replace it: %w", remoteName(wanted), err)
 		}
-		t.segments = slices.DeleteFunc(uploaded, func(r RemoteSegment) bool {
+		uploaded = slices.DeleteFunc(listed, func(r RemoteSegment) bool {
 			return r.End <= s.state.remoteStart || r.End > s.state.end
 		})
 	}
 	f := SalvageFinding{
 		File: path.Join(s.in.Dir, remoteName(wanted)), Reason: "the table of remote segments is missing or damaged",
 	}
-	if n := len(t.segments); n > 0 && t.segments[n-1].End >= s.state.start {
-		t.start, t.end = max(s.state.remoteStart, t.segments[0].Base), t.segments[n-1].End
-		t.firstGroup, t.bytes = t.segments[0].Group, bytesOf(t.segments)
-		// The leader epochs of the evicted records are lost, as those of adopted segments are.
-		t.adoptedEnd, t.epochs = s.state.start, epochs{{0, t.start}}
-	} else {
-		t.segments = nil
-	}
-	if kept := min(t.start, s.state.start); s.state.remoteStart < kept {
+	s.remote = recoverRemoteTable(wanted, uploaded, s.state.remoteStart, s.state.start)
+	if kept := min(s.remote.start, s.state.start); s.state.remoteStart < kept {
 		f.Base, f.Next = s.state.remoteStart, kept
 	}
 	s.add(f)

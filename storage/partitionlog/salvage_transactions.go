@@ -63,7 +63,7 @@ func (t *salvageTransactions) abortOf(producer int64, offset protocol.Offset) (p
 	entries := t.aborted[producer]
 	i := sort.Search(len(entries), func(i int) bool { return entries[i].last >= offset })
 	if i == len(entries) || entries[i].first > offset {
-		return noOffset, false
+		return protocol.NoOffset, false
 	}
 	return entries[i].last, true
 }

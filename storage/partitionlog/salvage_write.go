@@ -22,7 +22,7 @@ type salvageWriter struct {
 
 	next     state
 	manifest []manifestEntry
-	table    *Producers
+	table    *producerTable
 	open     openTransactions
 	gapsSeen int
 	marked   []protocol.Offset // the offsets of the new markers, ascending
@@ -44,11 +44,11 @@ func (s *Salvage) Write(ctx context.Context, fs vfs.FS, dir string) (_ State, ob
 	}
 	w := salvageWriter{Salvage: s, fs: fs, dir: dir, marked: slices.Sorted(maps.Keys(s.txns.markers))}
 	w.next = state{
-		start: s.start, first: s.state.first, end: s.state.first, epochs: s.state.epochs, snapshotOffset: noOffset,
+		start: s.start, first: s.state.first, end: s.state.first, epochs: s.state.epochs, snapshotOffset: protocol.NoOffset,
 		shared: sharedState{topicID: s.in.Config.TopicID, name: path.Base(s.in.Dir)},
 	}
-	if w.table = NewProducers(s.in.Config.MaxProducers); s.producers != nil {
-		w.table, w.next.producersEnd = s.producers.Clone(), s.state.producersEnd
+	if w.table = newProducerTable(s.in.Config.MaxProducers); s.producers != nil {
+		w.table, w.next.producersEnd = new(s.producers.Clone()), s.state.producersEnd
 	}
 	defer func() {
 		if w.file != nil {
@@ -148,7 +148,7 @@ func (w *salvageWriter) fillGap(segment *salvageSegment, g salvageGap) error {
 		}
 	}
 	if unknown { // Any producer may have used sequence numbers in the gap. An unknown one may continue with any.
-		w.table.removeIf(func(p *producer) bool { return p.txnFirstOffset == noOffset })
+		w.table.removeIf(func(p *producer) bool { return p.txnFirstOffset == protocol.NoOffset })
 	}
 	return nil
 }
@@ -232,7 +232,7 @@ func (w *salvageWriter) writeSmallFiles() error {
 	}
 	if w.remote != nil {
 		next.remote, next.remoteStart, next.evictTo = w.remote.number, w.remote.start, w.state.evictTo
-		contents[remoteName(next.remote)] = withChecksum(w.remote.encode([]byte{remoteVersion}))
+		contents[remoteName(next.remote)] = w.remote.file()
 	}
 	next.epochs = next.epochs.from(next.start)
 	contents[nameEpochs] = next.epochs.format()
@@ -243,7 +243,7 @@ func (w *salvageWriter) writeSmallFiles() error {
 	if ranges := w.givenUp(); len(ranges) > 0 {
 		contents[nameGivenUp] = encodeGivenUp(ranges)
 	}
-	table := NewProducers(w.table.limit)
+	table := newProducerTable(w.table.limit)
 	w.table.each(func(stored *producer) { // A transaction without records is not open: its marker may be lost.
 		p := *stored
 		p.txnFirstOffset, _ = w.open.of(p.id)
@@ -267,4 +267,17 @@ func (w *salvageWriter) writeFiles(contents map[string][]byte) error {
 		}
 	}
 	return nil
+}
+
+// givenUp returns the ranges that the file lists after the salvage.
+func (s *Salvage) givenUp() (ranges []offsetRange) {
+	if s.has(nameGivenUp) {
+		ranges = readGivenUp(s.in.FS, s.in.Dir+"/"+nameGivenUp, offsetRange{s.state.start, s.state.end})
+	}
+	for _, f := range s.Findings {
+		if s.in.NeedsConfirmation && f.Base < f.Next && !f.Uploaded {
+			ranges = append(ranges, offsetRange{f.Base, f.Next})
+		}
+	}
+	return ranges
 }

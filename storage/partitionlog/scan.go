@@ -37,11 +37,14 @@ type scanner struct {
 	headersOnly bool
 }
 
-// scan returns a scanner of the segment. It must be closed.
-func (sp *span) scan(file vfs.File, fill int) scanner {
+// newScanner returns a scanner of the first size bytes of a file. It must be closed.
+func newScanner(file vfs.File, size SegmentPosition, fill int) scanner {
 	buffer := scanBuffers.Get().(*[scanBufferSize]byte)
-	return scanner{file: file, limit: sp.size, ahead: sp.size, fill: fill, buffer: buffer}
+	return scanner{file: file, limit: size, ahead: size, fill: fill, buffer: buffer}
 }
+
+// scan returns a scanner of the segment. It must be closed.
+func (sp *span) scan(file vfs.File, fill int) scanner { return newScanner(file, sp.size, fill) }
 
 func (r *scanner) close() { scanBuffers.Put(r.buffer) }
 

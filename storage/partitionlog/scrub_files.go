@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"sync"
 
@@ -143,7 +142,7 @@ func (f *files) progressFile(disk *scrubio.Disk) derivedFile {
 	}
 }
 
-func (f *files) producersFile(disk *scrubio.Disk, table *Producers) derivedFile {
+func (f *files) producersFile(disk *scrubio.Disk, table *producerTable) derivedFile {
 	ref, limit := f.snapshot.Load(), table.limit
 	if ref == nil {
 		return derivedFile{}
@@ -183,7 +182,7 @@ func (f *files) remoteFile(disk *scrubio.Disk, table *remoteTable) derivedFile {
 				disk.Checkpoint = true
 				return errAwaitsCheckpoint
 			}
-			return f.replaceDurably(remoteName(number), withChecksum(table.encode([]byte{remoteVersion})))
+			return f.replaceDurably(remoteName(number), table.file())
 		},
 	}
 }
@@ -198,11 +197,7 @@ func (s *Segment) erasedFile(disk *scrubio.Disk, erasing *sync.Mutex) derivedFil
 			}
 			return disk.Verify(s.name(suffixErased), func(data []byte) bool {
 				end := erasedHeaderBytes + int(hole.restBytes)
-				if len(data) < end {
-					return false
-				}
-				header := checked(data[:erasedHeaderBytes], erasedVersion)
-				return !header.Failed() && int64(crc32.Checksum(data[erasedHeaderBytes:end], castagnoli)) == hole.restCRC
+				return len(data) >= end && parseErasure(data, 0) != nil && hole.isRest(data[erasedHeaderBytes:end])
 			})
 		},
 		rewrite: func() error {

@@ -218,9 +218,9 @@ func (s *Segment) open(create bool) (*handle, error) {
 		_ = file.Close() // it was opened too late to hear of it if that write was lost
 		return h, nil
 	}
-	h := &handle{file: file}
-	h.refs.Store(2) // the cache and the caller
-	h.slot = slot{cost: 1, place: -1, drop: func() { s.drop(h) }}
+	h := new(handle).init(file)
+	h.retain() // for the cache
+	h.slot = slot{cost: 1, drop: func() { s.drop(h) }}
 	s.handle.Store(h)
 	s.files.handles.files.add(&h.slot)
 	return h, nil
@@ -287,8 +287,8 @@ func (s *Segment) cutTo(end SegmentPosition) error {
 // closeFile releases the file; it closes when the last reader has finished.
 func (s *Segment) closeFile() {
 	h := s.handle.Load()
-	if h != nil && s.files.handles.files.remove(&h.slot) {
-		h.slot.drop()
+	if h != nil {
+		s.files.handles.files.remove(&h.slot)
 	}
 	if h := s.written.Load(); h != nil && s.gone.Load() {
 		h.unpin(anyWrites)
@@ -300,18 +300,15 @@ func (s *Segment) dropIndex() { s.forget(s.index.Load()) }
 
 // forget takes an index out of the cache, which may have done so before.
 func (s *Segment) forget(x *loadedIndex) {
-	if x != nil && s.files.handles.indexes.remove(&x.slot) {
-		x.slot.drop()
+	if x != nil {
+		s.files.handles.indexes.remove(&x.slot)
 	}
 }
 
 // keepIndex publishes a loaded index that the cache may drop. It gives way to a pinned one: the owner closed
 // the segment while a reader of an older view was loading.
 func (s *Segment) keepIndex(x *loadedIndex) {
-	x.slot = slot{
-		cost: int64(x.bytes() + loadedIndexOverhead), place: -1,
-		drop: func() { s.index.CompareAndSwap(x, nil) },
-	}
+	x.slot = slot{cost: int64(x.bytes() + loadedIndexOverhead), drop: func() { s.index.CompareAndSwap(x, nil) }}
 	for {
 		old := s.index.Load()
 		if old != nil && old.pinned() {
@@ -344,9 +341,7 @@ func (s *Segment) indexDurable(m indexMark) bool { return s.durableIndex().reach
 
 // pinIndex publishes an index that the files do not have yet.
 func (s *Segment) pinIndex(x indexes, mark indexMark) {
-	fresh := &loadedIndex{indexes: x, wanted: mark, sinceEntry: -1}
-	fresh.slot.place = -1
-	s.forget(s.index.Swap(fresh))
+	s.forget(s.index.Swap(&loadedIndex{indexes: x, wanted: mark, sinceEntry: -1}))
 }
 
 // unpinIndex gives a pinned index to the cache once the files have it.
@@ -396,3 +391,6 @@ func removeEach(f *files, base protocol.Offset, remove func(name string) error) 
 	}
 	return nil
 }
+
+// noOffset stands for an offset that is not known, or does not exist.
+const noOffset = protocol.NoOffset

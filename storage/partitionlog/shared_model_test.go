@@ -89,7 +89,7 @@ type modelNode struct {
 type committedEntry struct {
 	wal.Entry
 	view      *View
-	producers *Producers
+	producers *producerTable
 }
 
 // modelReplica is a partition and its replica on the node.
@@ -137,7 +137,7 @@ func newModelNode(t *testing.T, seed uint64) *modelNode {
 			r.config.SegmentBytes, r.config.SegmentMs, r.config.MaxIndexBytes = 10_000, 0, 0
 		}
 		r.plain = openLog(t, newMem(t), r.config, nil, Boot)
-		r.entries = []committedEntry{{view: r.plain.View(), producers: r.plain.Producers()}}
+		r.entries = []committedEntry{{view: r.plain.View(), producers: new(r.plain.producers.table.Clone())}}
 		n.replicas = append(n.replicas, r)
 	}
 	must(t, n.boot())
@@ -335,7 +335,7 @@ func (r *modelReplica) commit() (err error) {
 			e.Data = r.newBatch(v.End(), r.epoch)
 			r.batches, err = append(r.batches, e.Data), r.plain.Append([]batch.Batch{e.Data})
 		}
-		r.entries = append(r.entries, committedEntry{e, r.plain.View(), r.plain.Producers()})
+		r.entries = append(r.entries, committedEntry{e, r.plain.View(), new(r.plain.producers.table.Clone())})
 	}
 	return err
 }

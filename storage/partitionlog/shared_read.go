@@ -19,9 +19,7 @@ func (sp *span) acquire() (*handle, error) {
 		return nil, sp.lostForGood()
 	}
 	m := &mixedFile{segment: sp.Segment, pieces: sp.files.store.NewPieces()}
-	m.handle.file, m.handle.mixed = m, m
-	m.handle.refs.Store(1)
-	return &m.handle, nil
+	return m.handle.init(m), nil
 }
 
 // mixedFile reads a segment as if all of it were in its file. It implements only ReadAt, Fd and Close.
@@ -34,6 +32,14 @@ type mixedFile struct {
 	from   SegmentPosition
 	pieces sharedlog.Pieces
 	own    *handle // the segment's file, if pieces has a part of it
+}
+
+// mixedOf returns the file of a handle if it is a mixedFile. h may be nil.
+func mixedOf(h *handle) (m *mixedFile) {
+	if h != nil {
+		m, _ = h.file.(*mixedFile)
+	}
+	return m
 }
 
 // pin opens the files that have the bytes between two positions. It returns the position that it has reached,

@@ -218,13 +218,13 @@ var rewriteState = flags.Bool("rewrite", false, "write the golden State of the p
 
 func TestStateOfVersion7HasItsRecordedFormat(t *testing.T) {
 	const golden = "testdata/state-v7"
-	producers, want := NewProducers(10), sampleState()
+	table, want := newProducerTable(10), sampleState()
 	for offset := range protocol.Offset(8) {
-		producers.Update(sentAt(offset, int64(offset%3)))
+		table.Update(sentAt(offset, int64(offset%3)))
 	}
 	want.snapshotOffset, want.producersEnd = noOffset, want.end
 	want.shared = sharedState{
-		topicID: testTopic, name: "topic-0", producers: encodeInlineProducers(producers), closed: sampleManifest(),
+		topicID: testTopic, name: "topic-0", producers: encodeInlineProducers(table), closed: sampleManifest(),
 		ranges: sharedRanges{
 			{group: 7, base: 5, next: 9, from: 100, to: 500}, {group: 7, base: 9, next: 20, to: 600},
 			{group: 1 << 40, base: 80, next: 90, from: 3000, to: 4000},

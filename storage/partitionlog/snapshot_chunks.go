@@ -144,7 +144,7 @@ func decodeHeader(kind byte, body []byte) (header, error) {
 		h.evictTo = d.offset()
 	}
 	if kind == chunkRemote || kind == chunkEviction {
-		h.remote = d.table()
+		h.remote = decodeTable(&d)
 	}
 	if kind != chunkHeader {
 		h.purged = d.offset()

@@ -84,17 +84,17 @@ func (l *Log) maybeStartFuture(chunk []byte) error {
 func (r *futureLog) start(f *files, c Config, v *View, end protocol.Offset) (err error) {
 	r.abort()
 	r.number, r.end, r.before = r.last.other(), end, v
-	r.log, err = r.number.open(f.fs, f.dir, c)
+	r.log, err = openFuture(f.fs, r.number.dir(f.dir), c)
 	return err
 }
 
-// open returns an empty log in the directory of r, whose earlier content it deletes.
-func (r futureID) open(fs vfs.FS, dir string, c Config) (*Log, error) {
-	if err := removeIfPresent(fs, r.dir(dir)); err != nil {
+// openFuture returns an empty log in the directory of a future log, whose content it deletes.
+func openFuture(fs vfs.FS, dir string, c Config) (*Log, error) {
+	if err := removeIfPresent(fs, dir); err != nil {
 		return nil, err
 	}
 	c.shared = nil // all its batches come from the transfer
-	return Open(fs, r.dir(dir), c, nil, Boot)
+	return Open(fs, dir, c, nil, Boot)
 }
 
 // abort closes the future log, if there is one. The next re-replication, or Open, deletes its directory.

@@ -13,7 +13,7 @@ type restore struct {
 	header        header
 	next          protocol.Offset // of the next batch of the source
 	table         []byte          // the received part of the producer snapshot
-	producers     *Producers      // the whole table; nil until it has come
+	producers     *producerTable  // the whole table; nil until it has come
 	unsyncedBytes int             // bytes appended since the segments were synced
 }
 

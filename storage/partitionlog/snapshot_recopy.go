@@ -143,7 +143,7 @@ func (r *Recopy) begin(kind byte, body []byte) error {
 	}
 	r.Close()
 	r.compacted = beyondAll
-	r.log, err = r.number.open(r.fs, r.dir, r.config)
+	r.log, err = openFuture(r.fs, r.number.dir(r.dir), r.config)
 	return err
 }
 

@@ -413,8 +413,8 @@ func (r *replica) open(how Mode) error {
 
 // isTable reports whether a table is that of the batches below an offset. Whether those have expired that do so
 // right before the next record is open.
-func (c *cluster) isTable(got *Producers, end protocol.Offset) bool {
-	t := NewProducers(c.limit)
+func (c *cluster) isTable(got *producerTable, end protocol.Offset) bool {
+	t := newProducerTable(c.limit)
 	for _, one := range c.commands {
 		switch {
 		case one.batches != nil && one.batches[0].BaseOffset() < end:

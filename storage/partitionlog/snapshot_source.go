@@ -44,7 +44,7 @@ func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 		return nil, err
 	}
 	s := &SnapshotSource{files: l.files, view: l.View(), limit: maxChunkBytes}
-	s.producers = l.producers.table.Clone()
+	s.producers = new(l.producers.table.Clone())
 	s.header = header{
 		topicID: l.config.TopicID, start: l.start, end: l.end, producersEnd: l.producers.end, epochs: l.epochs,
 		purged: l.files.purge.purged(), remote: l.remote, evictTo: l.eviction.allowed,
@@ -78,7 +78,7 @@ type SnapshotSource struct {
 	files     *files
 	view      *View // nil once it is closed
 	header    header
-	producers *Producers
+	producers *producerTable
 	limit     int             // of a chunk in bytes, unless a single batch is larger
 	next      protocol.Offset // of the next record
 	want      protocol.Offset // of the next batch: below next only if the log start cuts the first one

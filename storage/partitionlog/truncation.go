@@ -91,12 +91,12 @@ func Truncated(l *Log, t Truncation) (State, error) {
 	if err := v.cutSegments(&s, min(t.End, v.end)); err != nil {
 		return nil, err
 	}
-	producers, err := v.producersOfOpen(t.Open, s.end)
+	table, err := v.producersOfOpen(t.Open, s.end)
 	if err != nil {
 		return nil, err
 	}
 	s.producersEnd, s.open, s.snapshotOffset = s.end, nil, noOffset
-	s.shared.producers = encodeInlineProducers(producers)
+	s.shared.producers = encodeInlineProducers(table)
 	s.shared.topicID, s.shared.name = l.config.TopicID, path.Base(l.files.dir) // A sorted log stores neither.
 	if err := v.cutRemote(l.files, &s, min(t.stable(), s.end)); err != nil {
 		return nil, err
@@ -168,7 +168,7 @@ func (sp *span) indexBelow(end protocol.Offset) (b indexBuilder, next protocol.O
 // producersOfOpen returns the producer table of a log that ends at an offset. To the transactions that the
 // caller knows to be open there, it adds those that have aborted later. So the list may leave out the ones
 // that end in the same way again.
-func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (*Producers, error) {
+func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (*producerTable, error) {
 	if end > v.start && end < v.end {
 		open = slices.Clone(open)
 		err := v.eachAborted(end, func() (protocol.Offset, error) { return end, nil },
@@ -177,19 +177,19 @@ func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (
 			return nil, err
 		}
 	}
-	producers := NewProducers(math.MaxInt32)
+	table := newProducerTable(math.MaxInt32)
 	for _, transaction := range open {
 		id, first := transaction.ProducerID, transaction.FirstOffset
-		if first >= end || producers.find(id) != nil {
+		if first >= end || table.find(id) != nil {
 			continue
 		}
 		p := producer{id: id, coordinatorEpoch: -1, txnFirstOffset: first, updated: first}
 		if b, err := v.ReadBatch(first); err == nil && len(b) > 0 && b.ProducerID() == id { // It may be deleted.
 			p.epoch, p.lastTimestamp = b.ProducerEpoch(), b.MaxTimestamp()
 		}
-		producers.insert(p)
+		table.insert(p)
 	}
-	return producers, nil
+	return table, nil
 }
 
 // cutRemote stores the next table of remote segments, without those beyond an offset.
@@ -205,7 +205,7 @@ func (v *View) cutRemote(f *files, s *state, stable protocol.Offset) error {
 	t.adoptedEnd = min(t.adoptedEnd, s.end)
 	t.epochs = slices.DeleteFunc(slices.Clone(t.epochs), func(e epochStart) bool { return e.Start >= s.end })
 	s.remote, s.remoteStart, s.evictTo = t.number, t.start, min(s.evictTo, t.end)
-	return f.replaceDurably(remoteName(t.number), withChecksum(t.encode([]byte{remoteVersion})))
+	return f.replaceDurably(remoteName(t.number), t.file())
 }
 
 // cutProgress keeps compaction from taking the records that will follow for clean ones.

@@ -110,12 +110,12 @@ func (r *modelReplica) adoptTruncated(state State, end protocol.Offset) error {
 	if got, want := r.log.View().LastStable(), r.plain.View().LastStable(); got != want {
 		return fmt.Errorf("got the last stable offset %d after a truncation at %d, want %d", got, end, want)
 	}
-	r.plain.producers.table, r.plain.producers.open = r.log.Producers(), r.log.producers.open
+	r.plain.producers.table, r.plain.producers.open = new(r.log.producers.table.Clone()), r.log.producers.open
 	if start == end { // The epochs of deleted records are forgotten.
 		r.plain.epochs = r.log.epochs
 	}
 	r.plain.publish()
-	r.entries[r.since].view, r.entries[r.since].producers = r.plain.View(), r.plain.Producers()
+	r.entries[r.since].view, r.entries[r.since].producers = r.plain.View(), new(r.plain.producers.table.Clone())
 	if r.rng.IntN(3) == 0 {
 		if err := r.crash(); err != nil {
 			return err
