@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // State is the durable state of a log at a checkpoint. To all other packages it is opaque bytes; package
@@ -16,11 +17,11 @@ type State []byte
 type capture struct {
 	files     *files
 	number    uint64 // counts the captures of a Log
-	state     state
+	state     format.State
 	segments  []segmentCapture // to be synced
 	active    segmentCapture
-	manifest  []manifestEntry // nil: as on disk
-	wanted    uint64          // manifestWanted at the time
+	manifest  []format.ManifestEntry // nil: as on disk
+	wanted    uint64                 // manifestWanted at the time
 	producers *producerTable
 	inline    bool // the producers go into the State
 	remote    *remoteTable
@@ -51,20 +52,20 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	l.captures++
 	l.local.shard.recentBytes /= 2
 	c := &capture{files: l.files, number: l.captures, producers: new(l.producers.table.Clone()), remote: l.remote}
-	c.state = state{
-		start: l.start, end: l.end, first: l.local.segments[0].base, active: l.local.active.indexBuilder,
-		producersEnd: l.producers.end, epochs: l.epochs, shared: l.local.captureShared(),
+	c.state = format.State{
+		Start: l.start, End: l.end, First: l.local.segments[0].base, Active: l.local.active.IndexBuilder,
+		ProducersEnd: l.producers.end, Epochs: l.epochs, Shared: l.local.captureShared(),
 	}
 	c.inline = l.local.shard.inlinesProducers(c.producers.Len())
-	l.local.shard.countIndex(l.local.active.bytes())
+	l.local.shard.countIndex(l.local.active.Bytes())
 	if l.remote != nil {
-		c.state.remote, c.state.remoteStart = l.remote.number, l.remote.start
-		c.state.evictTo = l.eviction.allowed
+		c.state.Remote, c.state.RemoteStart = l.remote.number, l.remote.start
+		c.state.EvictTo = l.eviction.allowed
 	}
 	if l.Behind() {
-		c.state.open = l.producers.open
+		c.state.Open = l.producers.open
 	}
-	c.state.active.indexes = indexes{}
+	c.state.Active.Indexes = format.Indexes{}
 	c.active = l.local.captureSegment(l.local.last(), l.config.indexLag)
 	l.local.forgetSynced()
 	for _, s := range l.local.unsynced {
@@ -81,7 +82,7 @@ func (c *capture) flush() (s State, err error) {
 		if err := c.write(); err != nil {
 			return err
 		}
-		s = c.state.encode()
+		s = c.state.Encode()
 		c.files.issue(s, c.number)
 		return nil
 	})
@@ -124,7 +125,7 @@ func (c *capture) write() error {
 	if err := c.writeSegments(); err != nil {
 		return err
 	}
-	c.active.describeIndex(&c.state.active)
+	c.active.describeIndex(&c.state.Active)
 	if err := c.writeRemote(); err != nil {
 		return err
 	}
@@ -132,16 +133,16 @@ func (c *capture) write() error {
 	if err != nil {
 		return err
 	}
-	if c.state.shared.noDirectory = c.files.absent.Load(); !c.state.shared.noDirectory {
+	if c.state.Shared.NoDirectory = c.files.absent.Load(); !c.state.Shared.NoDirectory {
 		if err := c.syncDirectory(); err != nil {
 			return err
 		}
 	}
 	c.files.remoteDurable.Store(c.remote.count())
 	c.files.snapshot.Store(snapshot)
-	c.state.snapshotOffset = noOffset
+	c.state.SnapshotOffset = noOffset
 	if snapshot != nil {
-		c.state.snapshotOffset = snapshot.offset
+		c.state.SnapshotOffset = snapshot.offset
 	}
 	return nil
 }
@@ -166,7 +167,7 @@ func (c *capture) writeSegments() error {
 	if c.manifest == nil {
 		return nil
 	}
-	return c.files.replace(nameManifest, encodeManifest(c.manifest), true)
+	return c.files.replace(format.NameManifest, format.EncodeManifest(c.manifest), true)
 }
 
 // syncDirectory makes the names of the written files durable. It touches no file if nothing has changed.
@@ -188,14 +189,14 @@ func (c *capture) syncDirectory() error {
 // holds it: nil for a table that is empty or goes into the State.
 func (c *capture) writeSnapshot() (*snapshotRef, error) {
 	if c.inline || c.producers.Len() == 0 {
-		c.state.shared.producers = encodeInlineProducers(c.producers)
+		c.state.Shared.Producers = encodeInlineProducers(c.producers)
 		return nil, nil
 	}
 	if last := c.files.snapshot.Load(); last != nil && last.version == c.producers.version {
 		return last, nil
 	}
-	ref := &snapshotRef{offset: c.state.producersEnd, version: c.producers.version}
-	name, data := fileName(ref.offset, suffixSnapshot), encodeSnapshot(c.producers)
+	ref := &snapshotRef{offset: c.state.ProducersEnd, version: c.producers.version}
+	name, data := format.FileName(ref.offset, format.SuffixSnapshot), encodeSnapshot(c.producers)
 	if c.files.note(&c.files.snapshots, ref.offset) {
 		return ref, c.files.create(name, data)
 	}
@@ -228,7 +229,7 @@ func (f *files) removeBelow(existing *numberedFiles, suffix string, keep protoco
 	})
 	f.mu.Unlock()
 	for _, number := range older {
-		if err := f.remove(fileName(number, suffix)); err != nil {
+		if err := f.remove(format.FileName(number, suffix)); err != nil {
 			return err
 		}
 		f.named.Add(1)
@@ -246,7 +247,7 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	s, err := decodeState(checkpoint)
+	s, err := format.DecodeState(checkpoint)
 	if err != nil || !l.files.acknowledge(checkpoint) {
 		return err
 	}
@@ -255,7 +256,7 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if err := l.futureLog.dropStale(&s, l.files); err != nil {
 		return l.files.fail(err)
 	}
-	for len(l.local.retired) > 0 && l.local.retired[0].base < s.first {
+	for len(l.local.retired) > 0 && l.local.retired[0].base < s.First {
 		if err := l.local.retired[0].remove(); err != nil {
 			return l.files.fail(err)
 		}
@@ -265,23 +266,23 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if len(l.local.retired) == 0 {
 		l.local.retired = nil
 	}
-	keep := s.snapshotOffset
+	keep := s.SnapshotOffset
 	if keep == noOffset {
-		keep = s.producersEnd // a later state may have one from there on, also below the end of the log
+		keep = s.ProducersEnd // a later state may have one from there on, also below the end of the log
 	}
-	if err := l.files.removeBelow(&l.files.snapshots, suffixSnapshot, keep); err != nil {
+	if err := l.files.removeBelow(&l.files.snapshots, format.SuffixSnapshot, keep); err != nil {
 		return l.files.fail(err)
 	}
-	if err := l.files.removeBelow(&l.files.remotes, suffixRemote, protocol.Offset(s.remote)); err != nil {
+	if err := l.files.removeBelow(&l.files.remotes, format.SuffixRemote, protocol.Offset(s.Remote)); err != nil {
 		return l.files.fail(err)
 	}
-	if !s.shared.noDirectory && !slices.Equal(s.epochs, l.epochsWritten) {
-		if err := l.files.replace(nameEpochs, s.epochs.format(), false); err != nil {
+	if !s.Shared.NoDirectory && !slices.Equal(s.Epochs, l.epochsWritten) {
+		if err := l.files.replace(format.NameEpochs, s.Epochs.File(), false); err != nil {
 			return l.files.failUnlessFull(err)
 		}
-		l.epochsWritten = s.epochs
+		l.epochsWritten = s.Epochs
 	}
-	if s.end == l.end && l.local.releaseIdle() {
+	if s.End == l.end && l.local.releaseIdle() {
 		l.publish()
 	}
 	return nil

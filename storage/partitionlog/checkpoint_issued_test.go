@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // TestALateNoticeIsNotBelieved: a State of a log is durable in the write-ahead log, and its notice comes when
@@ -56,10 +57,10 @@ func TestNoticesCountInTheOrderOfTheirCaptures(t *testing.T) {
 	newest := len(states) - 1
 	for _, i := range []int{newest - 2, newest - 1, newest - 2, 0, newest, newest - 1} {
 		must(t, l.Checkpointed(states[i]))
-		s, err := decodeState(states[i])
+		s, err := format.DecodeState(states[i])
 		must(t, err)
-		if l.local.checkpointed < s.active.base {
-			t.Errorf("after notice %d: got checkpointed up to %d, want %d at least", i, l.local.checkpointed, s.active.base)
+		if l.local.checkpointed < s.Active.Base {
+			t.Errorf("after notice %d: got checkpointed up to %d, want %d at least", i, l.local.checkpointed, s.Active.Base)
 		}
 	}
 	if got := l.View().Segments(); l.local.checkpointed != l.local.last().base || len(l.files.issued.states) > maxIssued {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -52,7 +53,7 @@ func batchOfAProducer() batch.Batch {
 }
 
 func createsSnapshot(op vfs.Op) bool {
-	return op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, suffixSnapshot)
+	return op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, format.SuffixSnapshot)
 }
 
 // TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed: it would take the name for a new one, and remove
@@ -110,7 +111,7 @@ func TestIndexesThatAKilledProcessMadeGetDurableNames(t *testing.T) {
 	l := openLog(t, disk, config, state, Boot)
 	must(t, l.Append(more))
 	checkpoint(t, l)
-	for _, suffix := range []string{suffixIndex, suffixTime} {
+	for _, suffix := range []string{format.SuffixIndex, format.SuffixTime} {
 		if _, err := disk.DurableClone().Stat(l.local.last().name(suffix)); err != nil {
 			t.Errorf("after a power loss: %v", err)
 		}
@@ -131,7 +132,7 @@ func TestFlushHearsOfAWriteThatWasLostWhileAReaderOpenedTheFile(t *testing.T) {
 	must(t, l.Append([]batch.Batch{batchOf(0, 1, 10)}))
 	checkpoint(t, l)
 	must(t, l.local.load(l.View()))
-	s, at, b := l.local.last(), l.local.active.size, batchOf(1, 1, 10)
+	s, at, b := l.local.last(), l.local.active.Size, batchOf(1, 1, 10)
 	l.take(b, false)
 	h, err := s.acquireForAppend()
 	must(t, err)

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // A producer snapshot is Kafka's file of version 1, with an appendix that Kafka does not look at:
@@ -61,7 +62,7 @@ func encodeSnapshot(t *producerTable) []byte {
 	for _, p := range producers {
 		data = appendSnapshotBatches(data, p)
 	}
-	binary.BigEndian.PutUint32(data[2:], crc32.Checksum(data[6:], castagnoli))
+	binary.BigEndian.PutUint32(data[2:], crc32.Checksum(data[6:], format.Castagnoli))
 	return data
 }
 
@@ -98,7 +99,7 @@ func parseSnapshot(data []byte, limit int) (*producerTable, error) {
 	if len(data) < snapshotHeaderSize || binary.BigEndian.Uint16(data) != snapshotVersion {
 		return nil, errSnapshot
 	}
-	if crc := crc32.Checksum(data[6:], castagnoli); crc != binary.BigEndian.Uint32(data[2:]) {
+	if crc := crc32.Checksum(data[6:], format.Castagnoli); crc != binary.BigEndian.Uint32(data[2:]) {
 		return nil, fmt.Errorf("%w: got CRC %08x", errSnapshot, crc)
 	}
 	count := int(binary.BigEndian.Uint32(data[6:]))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // A small producer table is part of the State, which saves each checkpoint a file and two fsyncs. All numbers
@@ -43,7 +44,7 @@ func encodeInlineProducers(t *producerTable) (data []byte) {
 }
 
 func parseInlineProducers(data []byte, limit int) (*producerTable, error) {
-	t, d := newProducerTable(limit), newDecoder(data)
+	t, d := newProducerTable(limit), format.NewDecoder(data)
 	for d.Len() > 0 {
 		p := producer{
 			id: d.Varint(), epoch: int16(d.Varint()), coordinatorEpoch: int32(d.Varint()), lastTimestamp: d.Varint(),
@@ -58,7 +59,7 @@ func parseInlineProducers(data []byte, limit int) (*producerTable, error) {
 			p.remember(m)
 		}
 		if d.Failed() || t.find(p.id) != nil {
-			return nil, errState
+			return nil, format.ErrState
 		}
 		t.insert(p)
 	}

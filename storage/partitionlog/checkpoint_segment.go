@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -29,14 +30,14 @@ type segmentCapture struct {
 	lazy    bool            // the index files are left to the sorter
 	sealed  bool
 	loaded  bool
-	index   indexes // if loaded, with
-	mark    indexMark
+	index   format.Indexes // if loaded, with
+	mark    format.IndexMark
 	lag     SegmentPosition // see Config.indexLag
 }
 
 // synced reports whether all of a closed segment is durable.
-func (s *Segment) synced(info *sealedInfo) bool {
-	return s.logDurable.Load() >= info.size && s.indexDurable(info.mark)
+func (s *Segment) synced(info *format.SealedInfo) bool {
+	return s.logDurable.Load() >= info.Size && s.indexDurable(info.Mark)
 }
 
 // flush makes one segment durable up to the captured size, and its index files as far as it pays. If it was
@@ -71,7 +72,7 @@ func (c *segmentCapture) flush() error {
 	}
 	outdated := s.rewriteIndex.Swap(false)
 	if outdated {
-		s.setIndexDurable(indexMark{})
+		s.setIndexDurable(format.IndexMark{})
 	}
 	if durable := s.durableIndex(); c.due(durable) {
 		if err := c.writeIndex(durable); err != nil {
@@ -79,7 +80,7 @@ func (c *segmentCapture) flush() error {
 		}
 		s.setIndexDurable(c.mark)
 	} else if outdated && c.lazy { // Files that are written later must not contradict the mark until then.
-		if err := errors.Join(s.removeIndexFile(suffixIndex), s.removeIndexFile(suffixTime)); err != nil {
+		if err := errors.Join(s.removeIndexFile(format.SuffixIndex), s.removeIndexFile(format.SuffixTime)); err != nil {
 			return err
 		}
 	}
@@ -90,24 +91,24 @@ func (c *segmentCapture) flush() error {
 }
 
 // due reports whether the index files must be written, given that they hold the entries up to durable.
-func (c *segmentCapture) due(durable indexMark) bool {
-	if durable.reaches(c.mark) {
+func (c *segmentCapture) due(durable format.IndexMark) bool {
+	if durable.Reaches(c.mark) {
 		return false
 	}
-	return c.mark.abortedEntries > durable.abortedEntries ||
-		!c.lazy && (c.sealed || c.size-c.index.offsets.reach(durable.offsetEntries) > c.lag)
+	return c.mark.AbortedEntries > durable.AbortedEntries ||
+		!c.lazy && (c.sealed || c.size-c.index.Offsets.Reach(durable.OffsetEntries) > c.lag)
 }
 
-func (c *segmentCapture) writeIndex(durable indexMark) error {
+func (c *segmentCapture) writeIndex(durable format.IndexMark) error {
 	if err := c.segment.files.ensureDirectory(); err != nil {
 		return err
 	}
-	for i, file := range durable.files() {
-		data := c.index.contents()[i]
-		if len(data) <= file.size {
+	for i, file := range durable.Files() {
+		data := c.index.Contents()[i]
+		if len(data) <= file.Size {
 			continue
 		}
-		if err := c.segment.extend(file.suffix, data, int64(file.size)); err != nil {
+		if err := c.segment.extend(file.Suffix, data, int64(file.Size)); err != nil {
 			return err
 		}
 	}
@@ -115,13 +116,13 @@ func (c *segmentCapture) writeIndex(durable indexMark) error {
 }
 
 // describeIndex says in a state of the active segment what its index files hold.
-func (c *segmentCapture) describeIndex(a *indexBuilder) {
+func (c *segmentCapture) describeIndex(a *format.IndexBuilder) {
 	durable := c.segment.durableIndex()
-	if !c.loaded || durable.reaches(a.current) {
+	if !c.loaded || durable.Reaches(a.Current) {
 		return
 	}
-	a.current = durable
-	a.sinceEntry = int(a.size - c.index.offsets.reach(durable.offsetEntries))
+	a.Current = durable
+	a.SinceEntry = int(a.Size - c.index.Offsets.Reach(durable.OffsetEntries))
 }
 
 // extend writes what an index file does not hold yet.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -51,17 +52,17 @@ func TestIndexFilesMayBeBehind(t *testing.T) {
 			continue
 		}
 		state = checkpoint(t, l)
-		s, err := decodeState(state)
+		s, err := format.DecodeState(state)
 		must(t, err)
-		if s.active.current.offsetEntries < l.local.active.current.offsetEntries {
+		if s.Active.Current.OffsetEntries < l.local.active.Current.OffsetEntries {
 			behind++
 		}
 		again := openLog(t, fs.DurableClone(), c, state, Boot)
 		same(t, again, l)
 		got, want := indexOf(t, again), indexOf(t, l)
-		if !bytes.Equal(got.offsets, want.offsets) || !bytes.Equal(got.times, want.times) {
+		if !bytes.Equal(got.Offsets, want.Offsets) || !bytes.Equal(got.Times, want.Times) {
 			t.Fatalf("%d batches: got %d index entries after a start, want the same %d as before", i+1,
-				got.offsets.entries(), want.offsets.entries())
+				got.Offsets.Entries(), want.Offsets.Entries())
 		}
 		for from := range again.View().End() {
 			offset, _, _, found, err := again.View().ByTimestamp(int64(from))
@@ -70,22 +71,22 @@ func TestIndexFilesMayBeBehind(t *testing.T) {
 			}
 		}
 		appendTo(t, again, i+1, i+2, i+3)
-		if got := again.local.active.current.offsetEntries; got <= s.active.current.offsetEntries {
+		if got := again.local.active.Current.OffsetEntries; got <= s.Active.Current.OffsetEntries {
 			t.Fatalf("%d batches: got %d index entries after more, want more than %d", i+1, got,
-				s.active.current.offsetEntries)
+				s.Active.Current.OffsetEntries)
 		}
 	}
 	if size := l.View().Size(); behind == 0 || size < 3*int64(c.indexLag) {
 		t.Errorf("the index files were behind %d times in %d bytes", behind, size)
 	}
-	name := testDir + "/" + fileName(0, suffixIndex)
+	name := testDir + "/" + format.FileName(0, format.SuffixIndex)
 	if file, err := fs.Stat(name); err != nil || file.Size == 0 {
 		t.Errorf("the index file has %d bytes, %v", file.Size, err)
 	}
 }
 
 // indexOf returns the index of the active segment as readers get it.
-func indexOf(t *testing.T, l *Log) indexes {
+func indexOf(t *testing.T, l *Log) format.Indexes {
 	active := l.View().span(len(l.local.segments) - 1)
 	x, err := active.indexes()
 	must(t, err)
@@ -109,8 +110,8 @@ func TestASegmentThatEndsAfterARestHasItsWholeIndex(t *testing.T) {
 	var ops counter
 	again := openLog(t, vfs.NewFaulty(fs.DurableClone(), ops.count), c, state, Boot)
 	first := again.View().span(0)
-	if _, read := first.readIndexes(first.info.Load().mark); !read || first.info.Load().mark.offsetEntries == 0 {
-		t.Errorf("the index files do not have what the manifest says: %+v", first.info.Load().mark)
+	if _, read := first.readIndexes(first.info.Load().Mark); !read || first.info.Load().Mark.OffsetEntries == 0 {
+		t.Errorf("the index files do not have what the manifest says: %+v", first.info.Load().Mark)
 	}
 	same(t, again, l)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Compaction removes records of a log that a later record of the same key replaces, as Kafka's log cleaner
@@ -43,7 +44,7 @@ type Compaction struct {
 	from, to  protocol.Offset // what is dirty
 	dirty     int64           // bytes of the segments in which that lies from first on
 	end       protocol.Offset // what this pass has in its map ends here
-	pass      pass            // as it was on record when the pass began or went on
+	pass      format.Pass     // as it was on record when the pass began or went on
 	spans     []span          // closed segments that lie below to
 	mapped    int64           // bytes of the dirty part that were read for the map
 	first     protocol.Offset // keys are read from here on
@@ -58,10 +59,10 @@ type Compaction struct {
 	group     *cleaning          // nil between two groups
 	unnoted   int64              // bytes of finished groups that chronik-compaction does not record yet
 
-	hole       *erasure // of the first segment when the pass began
-	probing    bool     // the pass is for a deadline; see probe
-	purging    bool     // nothing is dirty, and the pass only removes expired tombstones
-	tombstones bool     // the pass has kept some
+	hole       *format.Erasure // of the first segment when the pass began
+	probing    bool            // the pass is for a deadline; see probe
+	purging    bool            // nothing is dirty, and the pass only removes expired tombstones
+	tombstones bool            // the pass has kept some
 
 	keys       *keyMap
 	keyFile    *keyFile    // nil while all keys fit into the map

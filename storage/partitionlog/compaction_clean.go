@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // clean filters the next batch into the cleaned segment of the current group, or ends the group.
@@ -17,14 +18,14 @@ func (c *Compaction) clean() error {
 		}
 		return c.beginGroup()
 	}
-	before := c.group.index.size
+	before := c.group.index.Size
 	if err := c.cleanNext(); err == io.EOF {
 		return c.endGroup()
 	} else if err != nil {
 		return err
 	}
-	c.moved += c.group.index.size - before
-	c.Written += c.group.index.size - before
+	c.moved += c.group.index.Size - before
+	c.Written += c.group.index.Size - before
 	if c.reader.want < c.group.end {
 		return nil
 	}
@@ -64,8 +65,8 @@ func (c *Compaction) beginGroup() error {
 	n, size, entries := first, int64(0), 0
 	for n < len(c.spans) && c.spans[n].base < c.end {
 		sp := c.spans[n]
-		next := max(sp.info.Load().mark.bytes()) + entries
-		if n > first && (size+sp.size > min(c.config.SegmentBytes, maxSegmentBytes) ||
+		next := max(sp.info.Load().Mark.Bytes()) + entries
+		if n > first && (size+sp.size > min(c.config.SegmentBytes, format.MaxSegmentBytes) ||
 			next > c.config.MaxIndexBytes || sp.end-1-c.spans[first].base > math.MaxInt32) {
 			break
 		}
@@ -212,13 +213,13 @@ func (c *Compaction) remainder(b batch.Batch) batch.Batch {
 // producer stays there, as if records of its transaction were left. If the marker were removed while there
 // are some, nobody could tell any more that they were aborted.
 func (c *Compaction) retainMarker(b batch.Batch) (batch.Batch, error) {
-	kind := markerOf(b)
-	if kind != markerAbort && kind != markerCommit {
+	kind := format.MarkerOf(b)
+	if kind != format.MarkerAbort && kind != format.MarkerCommit {
 		return b, nil
 	}
 	id := b.ProducerID()
 	_, ongoing := c.ongoing[id]
-	if _, ended := c.ended[id]; !ended && c.pass.cleaned > c.spans[0].base {
+	if _, ended := c.ended[id]; !ended && c.pass.Cleaned > c.spans[0].base {
 		ongoing = true
 	}
 	delete(c.ongoing, id)

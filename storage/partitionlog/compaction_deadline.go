@@ -38,14 +38,14 @@ func (l *Log) AgeDirty(now, limit int64) error {
 	if err := l.usable(); err != nil || !l.config.Compact || len(l.View().Remote().Segments) > 0 {
 		return err
 	}
-	d, v, oldest, firstDirty := &l.deadline, l.View(), l.local.active.firstTimestamp, l.local.firstDirty()
+	d, v, oldest, firstDirty := &l.deadline, l.View(), l.local.active.FirstTimestamp, l.local.firstDirty()
 	// Appends close the segments of a busy log, by their own timestamps.
 	closes := d.seenEnd == l.end && oldest >= 0 && now-oldest > l.config.MaxCompactionLagMs
 	first := d.period == 0
 	d.seenEnd, d.period = l.end, limit
 	if first && limit != 0 {
 		if sp := v.span(v.find(firstDirty)); !sp.active {
-			oldest = sp.recorded().maxTimestamp
+			oldest = sp.recorded().MaxTimestamp
 		}
 		d.resume(now, oldest, firstDirty > l.local.segments[0].base)
 	} else if d.advance(now, firstDirty) {
@@ -85,7 +85,7 @@ func (d *compactionDeadline) advance(now int64, firstDirty protocol.Offset) (pas
 
 // closeActive begins a new segment, unless the active one is empty or a replay decides where it ends.
 func (l *Log) closeActive() error {
-	if l.local.active.size == 0 || !l.local.replay.over(l.end, l.local.active.size) {
+	if l.local.active.Size == 0 || !l.local.replay.over(l.end, l.local.active.Size) {
 		return nil
 	}
 	err := l.local.load(l.View())
@@ -129,7 +129,7 @@ func (c *Compaction) notePass() {
 	defer l.mu.Unlock()
 	d := &l.deadline
 	d.partialAt = c.now + d.period
-	if d.purgeAt = 0; d.period > 0 && (c.tombstones || c.pass.cleaned > 0) {
+	if d.purgeAt = 0; d.period > 0 && (c.tombstones || c.pass.Cleaned > 0) {
 		d.purgeAt = max(c.horizon(), c.now+d.period)
 	}
 }

@@ -31,7 +31,7 @@ func (l *Log) DirtyStats(now int64) DirtyStats {
 	dirty := l.local.dirtyRange(now, l.config.MinCompactionLagMs)
 	w := dirtyScan{
 		config: l.config, view: l.View(), from: dirty.from, now: now,
-		interrupted: l.files.reached().pass.end > dirty.from,
+		interrupted: l.files.reached().Pass.End > dirty.from,
 		overdue:     l.deadline.overdueBelow(now, dirty), purge: l.deadline.purgeDue(now, dirty),
 	}
 	to, closed := dirty.to, l.local.cleanable(now, l.config.MinCompactionLagMs, l.local.last().base)
@@ -92,7 +92,7 @@ func (sp span) firstTimestamp() (int64, bool) {
 	}
 	defer h.release()
 	r := sp.scan(h.file, batch.HeaderSize)
-	defer r.close()
+	defer r.Close()
 	for at := SegmentPosition(0); at < sp.size; {
 		head, err := sp.header(&r, at, protocol.NoOffset)
 		if err != nil {

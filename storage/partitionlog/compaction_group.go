@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -19,9 +20,9 @@ type cleaning struct {
 	size       int64
 	skipped    int64 // bytes of size that were removed without being read
 	file       vfs.File
-	index      indexBuilder
-	aborted    abortedIndex // entries of the old segments that have not been taken over or left out
-	aborts     bool         // the old segments have such entries
+	index      format.IndexBuilder
+	aborted    format.AbortedIndex // entries of the old segments that have not been taken over or left out
+	aborts     bool                // the old segments have such entries
 	gap        gap
 	changed    bool
 	buffer     []byte
@@ -50,7 +51,7 @@ const (
 func newCleaning(c *Compaction, spans []span) (*cleaning, error) {
 	first, last := spans[0], spans[len(spans)-1]
 	g := &cleaning{
-		compaction: c, end: last.end, next: c.at + len(spans), index: newIndexBuilder(first.base),
+		compaction: c, end: last.end, next: c.at + len(spans), index: format.NewIndexBuilder(first.base),
 		gap: gap{base: 0, last: -1}, purges: c.log.files.purge.allowed(),
 	}
 	for _, sp := range spans {
@@ -62,7 +63,7 @@ func newCleaning(c *Compaction, spans []span) (*cleaning, error) {
 	}
 	f := c.log.files
 	err := f.whileOwner(func() (err error) {
-		g.file, err = f.fs.Create(first.Name() + suffixCleaned)
+		g.file, err = f.fs.Create(first.Name() + format.SuffixCleaned)
 		return err
 	})
 	if err != nil {
@@ -85,7 +86,7 @@ func (g *cleaning) loadAborted(spans []span) error {
 		if err != nil {
 			return err
 		}
-		g.aborted, g.aborts = append(g.aborted, x.aborted...), true
+		g.aborted, g.aborts = append(g.aborted, x.Aborted...), true
 	}
 	return nil
 }
@@ -101,10 +102,10 @@ func (g *cleaning) grow() (grown bool, err error) {
 		return false, nil
 	}
 	sp := c.spans[g.next]
-	left := func(bytes int64) int64 { return min(bytes, 2*bytes*g.index.size/g.size) }
-	entries := int64(max(g.index.current.bytes())) + left(int64(max(sp.info.Load().mark.bytes())))
-	if g.index.size+left(sp.size) > c.config.SegmentBytes || entries > int64(c.config.MaxIndexBytes) ||
-		g.index.size+2*sp.size > maxSegmentBytes || sp.end-1-g.index.base > math.MaxInt32 {
+	left := func(bytes int64) int64 { return min(bytes, 2*bytes*g.index.Size/g.size) }
+	entries := int64(max(g.index.Current.Bytes())) + left(int64(max(sp.info.Load().Mark.Bytes())))
+	if g.index.Size+left(sp.size) > c.config.SegmentBytes || entries > int64(c.config.MaxIndexBytes) ||
+		g.index.Size+2*sp.size > format.MaxSegmentBytes || sp.end-1-g.index.Base > math.MaxInt32 {
 		return false, nil
 	}
 	if err := g.loadAborted(c.spans[g.next : g.next+1]); err != nil {
@@ -120,11 +121,11 @@ func (g *cleaning) grow() (grown bool, err error) {
 // keepAborted takes over the index entry of an abort marker that stays. If the marker is removed its entry
 // must not stay: a reader would wait for the marker and skip later records of the producer.
 func (g *cleaning) keepAborted(b batch.Batch, stays bool) {
-	for len(g.aborted) > 0 && g.aborted.entry(0).last <= b.LastOffset() {
-		if e := g.aborted.entry(0); stays && e.last == b.LastOffset() {
-			g.index.addAborted(e)
+	for len(g.aborted) > 0 && g.aborted.Entry(0).Last <= b.LastOffset() {
+		if e := g.aborted.Entry(0); stays && e.Last == b.LastOffset() {
+			g.index.AddAborted(e)
 		}
-		g.aborted = g.aborted[abortedEntrySize:]
+		g.aborted = g.aborted[format.AbortedEntrySize:]
 	}
 }
 
@@ -174,11 +175,11 @@ func (g *cleaning) closeGap() error {
 }
 
 func (g *cleaning) write(b batch.Batch) error {
-	if g.index.size+int64(len(b)) > maxSegmentBytes {
+	if g.index.Size+int64(len(b)) > format.MaxSegmentBytes {
 		return fmt.Errorf("%s would get larger than a segment may be", g.old[0].Name())
 	}
 	h := b.Header()
-	g.index.addHeader(&h, g.compaction.config.IndexIntervalBytes)
+	g.index.AddHeader(&h, g.compaction.config.IndexIntervalBytes)
 	g.buffer = append(g.buffer, b...)
 	if len(g.buffer) >= writerChunk {
 		return g.flush()
@@ -188,7 +189,7 @@ func (g *cleaning) write(b batch.Batch) error {
 
 // flush writes the buffered data.
 func (g *cleaning) flush() error {
-	at, size := g.index.size-int64(len(g.buffer)), int64(len(g.buffer))
+	at, size := g.index.Size-int64(len(g.buffer)), int64(len(g.buffer))
 	if _, err := g.file.WriteAt(g.buffer, at); err != nil {
 		return err
 	}

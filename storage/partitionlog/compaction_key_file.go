@@ -3,6 +3,7 @@ package partitionlog
 import (
 	"encoding/binary"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -36,7 +37,7 @@ func (w *writtenMap) part(n int) (from, to int64) {
 }
 
 func (f *files) newKeyFile() (*keyFile, error) {
-	file, err := f.createUnlinked(nameKeys)
+	file, err := f.createUnlinked(format.NameKeys)
 	k := &keyFile{file: file}
 	if err != nil {
 		k.close()

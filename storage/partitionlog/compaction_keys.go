@@ -100,7 +100,7 @@ func (c *Compaction) beginWriting() error {
 	if c.keyFile == nil {
 		size := int64(0)
 		for _, sp := range c.spans {
-			if sp.end > c.pass.cleaned && sp.end <= c.first {
+			if sp.end > c.pass.Cleaned && sp.end <= c.first {
 				size += sp.size
 			}
 		}
@@ -256,5 +256,5 @@ func (c *Compaction) isSuperseded(next *uint64, after int, key []byte) bool {
 
 // reachedLimit reports whether a pass that has read the given number of bytes must end before b.
 func (c *Compaction) reachedLimit(b batch.Batch, read int64) bool {
-	return c.pass.limit > 0 && read >= c.pass.limit && b.BaseOffset() > c.first
+	return c.pass.Limit > 0 && read >= c.pass.Limit && b.BaseOffset() > c.first
 }

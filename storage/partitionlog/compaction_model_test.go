@@ -233,7 +233,7 @@ func (w *shop) checkpoint() error {
 func (w *shop) compact() error {
 	if w.job == nil {
 		if reached := w.log.files.reached(); w.rng.IntN(8) == 0 { // as if it had been interrupted early before
-			reached.pass.limit = 1 + w.rng.Int64N(3000)
+			reached.Pass.Limit = 1 + w.rng.Int64N(3000)
 			w.log.files.noteReached(reached)
 		}
 		var err error
@@ -457,7 +457,7 @@ func (w *shop) isOpen(offset protocol.Offset) bool {
 // checkCompacted demands that below the offset up to which all was looked at no key is there twice and no
 // aborted record at all.
 func (w *shop) checkCompacted() error {
-	v, to := w.log.View(), w.log.files.reached().compacted
+	v, to := w.log.View(), w.log.files.reached().Compacted
 	batches, err := readAll(v, v.Start(), 1000)
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // A pass survives the process that began it. chronik-compaction has the range of its keys and how far it has
@@ -60,7 +61,7 @@ func (c *Compaction) selectRange() error {
 	c.view, c.config, c.producers = l.View(), l.config, new(l.producers.table.Clone())
 	dirty := l.local.dirtyRange(c.now, l.config.MinCompactionLagMs)
 	purgeDue := l.deadline.purgeDue(c.now, dirty)
-	c.from, c.to = dirty.from, min(dirty.to, c.producers.open.stable(0, dirty.to))
+	c.from, c.to = dirty.from, min(dirty.to, c.producers.open.Stable(0, dirty.to))
 	c.to = min(c.to, max(c.from, l.limits.at(c.now)))
 	c.purging, c.tombstones, c.hole = c.from == c.to && purgeDue, false, l.local.segments[0].erased.Load()
 	c.probing = l.deadline.isOverdue(dirty) || purgeDue
@@ -87,11 +88,11 @@ func (c *Compaction) announce() error {
 	flushing.Lock()
 	defer flushing.Unlock()
 	p := f.reached()
-	c.pass = p.pass
-	if c.pass.end <= c.from {
-		c.pass.end, c.pass.cleaned = 0, 0
+	c.pass = p.Pass
+	if c.pass.End <= c.from {
+		c.pass.End, c.pass.Cleaned = 0, 0
 	}
-	c.first = max(c.from, c.pass.cleaned) // what is cleaned already supersedes nothing that is left
+	c.first = max(c.from, c.pass.Cleaned) // what is cleaned already supersedes nothing that is left
 	c.dirty = 0
 	for _, sp := range c.spans {
 		if sp.end > c.first {
@@ -99,18 +100,18 @@ func (c *Compaction) announce() error {
 		}
 	}
 	c.end = c.to
-	if c.pass.end > 0 {
-		c.end = min(c.to, c.pass.end)
+	if c.pass.End > 0 {
+		c.end = min(c.to, c.pass.End)
 	}
-	if c.pass.begun {
+	if c.pass.Begun {
 		taken := c.dirty
-		if c.pass.limit > 0 {
-			taken = min(taken, c.pass.limit)
+		if c.pass.Limit > 0 {
+			taken = min(taken, c.pass.Limit)
 		}
-		c.pass.limit = max(taken/2, min(minPassBytes, c.config.SegmentBytes))
+		c.pass.Limit = max(taken/2, min(minPassBytes, c.config.SegmentBytes))
 	}
-	c.pass.begun = true
-	if err := c.note(compactionProgress{compacted: p.compacted, pass: c.pass}); err != nil {
+	c.pass.Begun = true
+	if err := c.note(format.CompactionProgress{Compacted: p.Compacted, Pass: c.pass}); err != nil {
 		return err
 	}
 	f.swapped = false
@@ -118,7 +119,7 @@ func (c *Compaction) announce() error {
 }
 
 // note puts on record how far compaction has come.
-func (c *Compaction) note(p compactionProgress) error {
+func (c *Compaction) note(p format.CompactionProgress) error {
 	if err := c.log.files.writeProgress(p); err != nil {
 		return err
 	}
@@ -127,24 +128,24 @@ func (c *Compaction) note(p compactionProgress) error {
 }
 
 // here returns the progress to record once the segments below cleaned are done.
-func (c *Compaction) here(cleaned protocol.Offset) compactionProgress {
+func (c *Compaction) here(cleaned protocol.Offset) format.CompactionProgress {
 	p := c.log.files.reached()
-	p.pass = pass{limit: c.pass.limit, end: c.end, cleaned: max(c.pass.cleaned, cleaned)}
+	p.Pass = format.Pass{Limit: c.pass.Limit, End: c.end, Cleaned: max(c.pass.Cleaned, cleaned)}
 	return p
 }
 
 // skipCleaned skips the segments that an interrupted pass has already cleaned.
 func (c *Compaction) skipCleaned() {
 	c.at = 0
-	for c.at < len(c.spans) && c.spans[c.at].end <= c.pass.cleaned {
+	for c.at < len(c.spans) && c.spans[c.at].end <= c.pass.Cleaned {
 		c.at++
 	}
 }
 
 // noteEvery returns how many bytes of segments should be read between two notes.
 func (c *Compaction) noteEvery() int64 {
-	if c.pass.limit > 0 {
-		return min(notedEvery, c.pass.limit/2)
+	if c.pass.Limit > 0 {
+		return min(notedEvery, c.pass.Limit/2)
 	}
 	return notedEvery
 }
@@ -161,14 +162,14 @@ func (c *Compaction) passed(g *cleaning) error {
 // finish ends a pass. The next one begins where it has ended, unless that is all there was.
 func (c *Compaction) finish() error {
 	p := c.log.files.reached()
-	p.pass = pass{limit: c.pass.limit}
+	p.Pass = format.Pass{Limit: c.pass.Limit}
 	if c.end > c.from {
-		p.compacted = c.end
-		if c.pass.cleaned == 0 {
-			p.pass.limit *= 2
+		p.Compacted = c.end
+		if c.pass.Cleaned == 0 {
+			p.Pass.Limit *= 2
 		}
-		if p.pass.limit >= c.dirty {
-			p.pass.limit = 0
+		if p.Pass.Limit >= c.dirty {
+			p.Pass.Limit = 0
 		}
 	}
 	if err := c.note(p); err != nil {

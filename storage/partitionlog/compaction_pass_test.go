@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -112,8 +113,8 @@ func TestACompactionGoesOnAfterEveryCrash(t *testing.T) {
 		if got := contents(t, l.View()); !slices.Equal(got, want) {
 			t.Fatalf("failed at %d and at %d: got %q, want %q", failAt, second, got, want)
 		}
-		if got := l.files.reached(); got.pass != (pass{}) {
-			t.Fatalf("failed at %d and at %d: %+v is on record after the end", failAt, second, got.pass)
+		if got := l.files.reached(); got.Pass != (format.Pass{}) {
+			t.Fatalf("failed at %d and at %d: %+v is on record after the end", failAt, second, got.Pass)
 		}
 	}
 	t.Logf("%v second crashes at once, later and not at all", again)
@@ -187,8 +188,8 @@ func TestACompactionThatIsAlwaysKilledEnds(t *testing.T) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 			got := l.files.reached()
-			got.pass.limit = 0 // one that was set before is taken back by passes that nothing interrupts
-			if got.pass != (pass{}) || got.compacted != l.local.checkpointed {
+			got.Pass.Limit = 0 // one that was set before is taken back by passes that nothing interrupts
+			if got.Pass != (format.Pass{}) || got.Compacted != l.local.checkpointed {
 				t.Errorf("got %+v on record, want all compacted up to %d", got, l.local.checkpointed)
 			}
 		})
@@ -226,12 +227,12 @@ func TestAnInterruptedPassIsDue(t *testing.T) {
 	u.config.MinCleanableRatio = 0.9
 	l := u.open(t, u.fs.DurableClone())
 	keyed(t, l, batch.Options{}, "b", "1")
-	p := compactionProgress{compacted: l.View().segments[len(l.View().segments)-2].base}
+	p := format.CompactionProgress{Compacted: l.View().segments[len(l.View().segments)-2].base}
 	l.files.noteReached(p)
 	if d := l.DirtyStats(1000); d.Due || d.Bytes == 0 {
 		t.Fatalf("mostly clean: got %+v", d)
 	}
-	p.pass = pass{end: l.local.checkpointed}
+	p.Pass = format.Pass{End: l.local.checkpointed}
 	l.files.noteReached(p)
 	if d := l.DirtyStats(1000); !d.Due {
 		t.Errorf("interrupted: got %+v", d)
@@ -246,7 +247,7 @@ func TestAPassTakesUpHalfAsMuch(t *testing.T) {
 	for range 5 {
 		c, err := l.Compact(1000, 0)
 		must(t, err)
-		limits = append(limits, c.pass.limit)
+		limits = append(limits, c.pass.Limit)
 		_, _, err = c.Step(1)
 		must(t, err)
 		c.Close()
@@ -257,13 +258,13 @@ func TestAPassTakesUpHalfAsMuch(t *testing.T) {
 	}
 	c, err := l.Compact(1000, 0)
 	must(t, err)
-	from, limit := c.from, c.pass.limit
+	from, limit := c.from, c.pass.Limit
 	for c.Passes == 1 {
 		_, _, err := c.Step(1)
 		must(t, err)
 	}
-	if c.from <= from || c.pass.limit != 2*limit {
-		t.Errorf("got a pass from %d with limit %d after one from %d with %d", c.from, c.pass.limit, from, limit)
+	if c.from <= from || c.pass.Limit != 2*limit {
+		t.Errorf("got a pass from %d with limit %d after one from %d with %d", c.from, c.pass.Limit, from, limit)
 	}
 }
 
@@ -279,14 +280,14 @@ func TestALongTransactionIsTakenUpWhole(t *testing.T) {
 	o.Control, o.BaseOffset = true, l.View().End()
 	must(t, l.Append([]batch.Batch{batch.Build(o, batch.Marker(false, 0, 10))}))
 	closeSegment(t, l)
-	l.files.noteReached(compactionProgress{pass: pass{limit: 1000}})
+	l.files.noteReached(format.CompactionProgress{Pass: format.Pass{Limit: 1000}})
 	c, err := l.Compact(1000, 0)
 	must(t, err)
 	for c.Passes == 1 {
 		_, _, err := c.Step(1)
 		must(t, err)
 	}
-	if reached := l.files.reached().compacted; reached < 5 || reached > 50 {
+	if reached := l.files.reached().Compacted; reached < 5 || reached > 50 {
 		t.Errorf("got compacted up to %d, want about a thousand bytes", reached)
 	}
 	for done := false; !done; {
@@ -300,32 +301,32 @@ func TestALongTransactionIsTakenUpWhole(t *testing.T) {
 }
 
 // sampleProgress has one of everything.
-func sampleProgress() compactionProgress {
-	return compactionProgress{
-		compacted: 300, pass: pass{limit: 1 << 20, begun: true, end: 900, cleaned: 400},
-		swap: &swap{manifestEntry: sampleManifest()[0], bases: []protocol.Offset{3, 5, 8}},
+func sampleProgress() format.CompactionProgress {
+	return format.CompactionProgress{
+		Compacted: 300, Pass: format.Pass{Limit: 1 << 20, Begun: true, End: 900, Cleaned: 400},
+		Swap: &format.Swap{ManifestEntry: sampleManifest()[0], Bases: []protocol.Offset{3, 5, 8}},
 	}
 }
 
 // TestProgressComesBack also from what version 1 wrote.
 func TestProgressComesBack(t *testing.T) {
 	full, plain := sampleProgress(), sampleProgress()
-	plain.pass = pass{}
-	for version, want := range map[byte]compactionProgress{1: plain, 2: full} {
-		data := want.encode()
-		got, err := parseProgress(data)
-		if err != nil || data[0] != version || got.compacted != want.compacted || got.pass != want.pass ||
-			got.swap.manifestEntry != want.swap.manifestEntry ||
-			!slices.Equal(got.swap.bases, want.swap.bases) {
+	plain.Pass = format.Pass{}
+	for version, want := range map[byte]format.CompactionProgress{1: plain, 2: full} {
+		data := want.Encode()
+		got, err := format.ParseProgress(data)
+		if err != nil || data[0] != version || got.Compacted != want.Compacted || got.Pass != want.Pass ||
+			got.Swap.ManifestEntry != want.Swap.ManifestEntry ||
+			!slices.Equal(got.Swap.Bases, want.Swap.Bases) {
 			t.Errorf("version %d: got %+v, %v, want %+v", data[0], got, err, want)
 		}
 	}
-	for body, want := range map[string]compactionProgress{
-		"\x01\xac\x02\x00": {compacted: 300},
-		"\x02\xac\x02\x00\x80\x80\x40\x01\x84\x07\x90\x03": {compacted: 300, pass: full.pass},
+	for body, want := range map[string]format.CompactionProgress{
+		"\x01\xac\x02\x00": {Compacted: 300},
+		"\x02\xac\x02\x00\x80\x80\x40\x01\x84\x07\x90\x03": {Compacted: 300, Pass: full.Pass},
 	} {
-		got, err := parseProgress(sealed([]byte(body)))
-		if err != nil || got != want || string(want.encode()) != string(sealed([]byte(body))) {
+		got, err := format.ParseProgress(sealed([]byte(body)))
+		if err != nil || got != want || string(want.Encode()) != string(sealed([]byte(body))) {
 			t.Errorf("%q: got %+v, %v, want %+v", body, got, err, want)
 		}
 	}
@@ -333,16 +334,16 @@ func TestProgressComesBack(t *testing.T) {
 
 func FuzzProgress(f *testing.F) {
 	one := sampleProgress()
-	data := one.encode()
+	data := one.Encode()
 	f.Add(data[:len(data)-4])
 	f.Add([]byte("\x01\xac\x02\x00"))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		got, err := parseProgress(sealed(body))
+		got, err := format.ParseProgress(sealed(body))
 		if err != nil {
 			return
 		}
-		again, err := parseProgress(got.encode())
-		if err != nil || string(again.encode()) != string(got.encode()) {
+		again, err := format.ParseProgress(got.Encode())
+		if err != nil || string(again.Encode()) != string(got.Encode()) {
 			t.Errorf("%+v does not come back: %v", got, err)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Most records that compaction removes are still represented by a later record of the key. There are two
@@ -55,7 +56,7 @@ func (f *files) markPurged(below protocol.Offset) error {
 	if below == 0 || f.marked {
 		return nil
 	}
-	err := f.create(namePurged, nil)
+	err := f.create(format.NamePurged, nil)
 	f.marked = err == nil
 	return err
 }

@@ -33,8 +33,8 @@ func (r *batchReader) begin(sp span, from protocol.Offset) error {
 		if err != nil {
 			return err
 		}
-		if i := x.offsets.below(int32(from - sp.base)); i >= 0 {
-			at, last = x.offsets.position(i), sp.base+protocol.Offset(x.offsets.relative(i))
+		if i := x.Offsets.Below(int32(from - sp.base)); i >= 0 {
+			at, last = x.Offsets.Position(i), sp.base+protocol.Offset(x.Offsets.Relative(i))
 		}
 	}
 	h, err := sp.acquire()
@@ -75,11 +75,11 @@ func (r *batchReader) skipDeleted() batch.Batch {
 		return nil
 	}
 	live, _, _ := r.sp.batchCutBy(start) // The next read fails if that batch is damaged too.
-	if live.offset <= base || live.position <= r.at {
+	if live.Offset <= base || live.Position <= r.at {
 		return nil
 	}
-	r.at, r.want, r.used, r.buffer = live.position, live.offset, 0, r.buffer[:0]
-	return batch.Filler(base, live.offset-1, max(0, r.sp.view.epochs.at(start)))
+	r.at, r.want, r.used, r.buffer = live.Position, live.Offset, 0, r.buffer[:0]
+	return batch.Filler(base, live.Offset-1, max(0, r.sp.view.epochs.At(start)))
 }
 
 func (r *batchReader) read() (batch.Batch, error) {
@@ -107,7 +107,7 @@ func (r *batchReader) read() (batch.Batch, error) {
 		return nil, r.sp.corrupt(r.at, "a batch fails its checksum")
 	}
 	start := r.sp.view.start
-	if epoch := r.sp.view.epochs.at(max(h.BaseOffset, start)); h.LastOffset >= start && epoch != h.LeaderEpoch {
+	if epoch := r.sp.view.epochs.At(max(h.BaseOffset, start)); h.LastOffset >= start && epoch != h.LeaderEpoch {
 		return nil, r.sp.corrupt(r.at, "got leader epoch %d, want %d", h.LeaderEpoch, epoch)
 	}
 	r.used += h.Size

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -40,7 +41,7 @@ func (f *files) writeReceived(end protocol.Offset) error {
 	f.noting.Lock()
 	defer f.noting.Unlock()
 	f.received.Store(int64(end))
-	err := f.replaceDurably(namePurged, withChecksum(binary.AppendUvarint([]byte{receivedVersion}, uint64(end))))
+	err := f.replaceDurably(format.NamePurged, format.WithChecksum(binary.AppendUvarint([]byte{receivedVersion}, uint64(end))))
 	f.marked = f.marked || err == nil
 	return err
 }
@@ -48,17 +49,17 @@ func (f *files) writeReceived(end protocol.Offset) error {
 // readReceived takes the whole log for received if the file is damaged.
 func (o *opening) readReceived() error {
 	f := o.log.files
-	if !o.named[namePurged] {
+	if !o.named[format.NamePurged] {
 		return nil
 	}
-	data, err := vfs.ReadFile(f.fs, f.path(namePurged), maxReceivedBytes)
+	data, err := vfs.ReadFile(f.fs, f.path(format.NamePurged), maxReceivedBytes)
 	if err != nil && !isLost(err) || err == nil && len(data) == 0 {
 		return err
 	}
-	d := checked(data, receivedVersion)
-	end := d.offset()
+	d := format.Checked(data, receivedVersion)
+	end := d.Offset()
 	if !d.Done() {
-		end = o.state.end
+		end = o.state.End
 	}
 	f.received.Store(int64(end))
 	return nil

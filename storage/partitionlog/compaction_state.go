@@ -25,10 +25,10 @@ func (l *Log) CompactionState() CompactionState { return l.files.compactionState
 func (f *files) compactionState() CompactionState {
 	f.noting.Lock()
 	defer f.noting.Unlock()
-	state := CompactionState{Compacted: f.reached().compacted, Purged: f.purge.purged()}
+	state := CompactionState{Compacted: f.reached().Compacted, Purged: f.purge.purged()}
 	state.Mapped = max(state.Compacted, state.Purged)
 	if f.noted != nil { // it names the end of a pass before the pass swaps any segment
-		state.Mapped = max(state.Mapped, f.noted.compacted, f.noted.pass.end)
+		state.Mapped = max(state.Mapped, f.noted.Compacted, f.noted.Pass.End)
 	}
 	return state
 }

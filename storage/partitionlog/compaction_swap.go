@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -27,7 +28,7 @@ func (g *cleaning) finish() (changed bool, err error) {
 	if err := g.closeGap(); err != nil {
 		return false, err
 	}
-	if len(g.old) == 1 && !g.changed && g.index.size == g.size {
+	if len(g.old) == 1 && !g.changed && g.index.Size == g.size {
 		g.abandon()
 		return false, nil
 	}
@@ -39,7 +40,7 @@ func (g *cleaning) finish() (changed bool, err error) {
 
 // complete makes the new files durable under their temporary names.
 func (g *cleaning) complete() error {
-	g.index.maybeAddTime()
+	g.index.MaybeAddTime()
 	if err := g.flush(); err != nil {
 		return err
 	}
@@ -47,14 +48,14 @@ func (g *cleaning) complete() error {
 		return err
 	}
 	f, base := g.compaction.log.files, g.old[0].base
-	contents := map[string][]byte{suffixIndex: g.index.offsets, suffixTime: g.index.times}
+	contents := map[string][]byte{format.SuffixIndex: g.index.Offsets, format.SuffixTime: g.index.Times}
 	if g.aborts {
-		contents[suffixTxn] = g.index.aborted // even if none is left: the file of the old segment must not stay
+		contents[format.SuffixTxn] = g.index.Aborted // even if none is left: the file of the old segment must not stay
 	}
 	for _, suffix := range slices.Sorted(maps.Keys(contents)) {
 		var file vfs.File
 		err := f.whileOwner(func() (err error) {
-			file, err = f.fs.Create(f.path(fileName(base, suffix) + suffixCleaned))
+			file, err = f.fs.Create(f.path(format.FileName(base, suffix) + format.SuffixCleaned))
 			return err
 		})
 		if err == nil {
@@ -70,21 +71,21 @@ func (g *cleaning) complete() error {
 // swap takes steps 2 to 5.
 func (g *cleaning) swap() error {
 	c, x := g.compaction, &g.index
-	info := x.sealed()
-	e := &swap{manifestEntry: manifestEntry{base: x.base, end: g.end, sealedInfo: info}}
+	info := x.Sealed()
+	e := &format.Swap{ManifestEntry: format.ManifestEntry{Base: x.Base, End: g.end, SealedInfo: info}}
 	for _, s := range g.old {
-		e.bases = append(e.bases, s.base)
+		e.Bases = append(e.Bases, s.base)
 	}
 	before := c.here(g.old[0].base)
-	before.swap = e
+	before.Swap = e
 	g.recorded = true
 	c.log.files.purge.raise(g.purged)
 	if err := c.log.files.writeProgress(before); err != nil {
 		return err
 	}
-	manifest, wanted, err := c.log.swap(g.old, newCompacted(c.log.files, x.base, info), g.purged > 0)
+	manifest, wanted, err := c.log.swap(g.old, newCompacted(c.log.files, x.Base, info), g.purged > 0)
 	if errors.Is(err, ErrOffsetOutOfRange) { // retention was faster
-		before.swap = nil
+		before.Swap = nil
 		g.recorded = c.log.files.writeProgress(before) != nil
 	}
 	if err != nil {
@@ -95,12 +96,12 @@ func (g *cleaning) swap() error {
 }
 
 // newCompacted returns a segment that compaction has written.
-func newCompacted(f *files, base protocol.Offset, info sealedInfo) *Segment {
+func newCompacted(f *files, base protocol.Offset, info format.SealedInfo) *Segment {
 	s := newSegment(f, base)
 	s.readOnly = true
 	s.info.Store(&info)
-	s.logDurable.Store(info.size)
-	s.setIndexDurable(info.mark)
+	s.logDurable.Store(info.Size)
+	s.setIndexDurable(info.Mark)
 	return s
 }
 
@@ -109,7 +110,7 @@ func newCompacted(f *files, base protocol.Offset, info sealedInfo) *Segment {
 // of the directory. purges says that tombstones or markers are gone for good.
 func (l *Log) swap(
 	old []*Segment, fresh *Segment, purges bool,
-) (manifest []manifestEntry, wanted uint64, err error) {
+) (manifest []format.ManifestEntry, wanted uint64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.usable(); err != nil {
@@ -151,7 +152,7 @@ func (l *Log) swap(
 // settle removes the old segments, ends the swap and records the end of the new one. After an error the
 // log accepts no more writes, as after that of any other flush.
 func (c *Compaction) settle(
-	old []*Segment, manifest []manifestEntry, wanted uint64, end protocol.Offset,
+	old []*Segment, manifest []format.ManifestEntry, wanted uint64, end protocol.Offset,
 ) error {
 	f := c.log.files
 	flushing := f.flushing()
@@ -170,7 +171,7 @@ func (c *Compaction) settle(
 	}
 	newer := wanted > f.manifestWritten.Load()
 	if err == nil && newer {
-		err = f.replace(nameManifest, encodeManifest(manifest), true)
+		err = f.replace(format.NameManifest, format.EncodeManifest(manifest), true)
 	}
 	if err == nil {
 		err = f.fs.SyncDir(f.dir)

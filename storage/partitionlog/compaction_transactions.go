@@ -1,11 +1,11 @@
 package partitionlog
 
 import (
-	"encoding/binary"
 	"io"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // maxOutcomes bounds how many transactions a pass looks at; it ends before one that would be more.
@@ -53,40 +53,18 @@ func (o *outcomes) take(b batch.Batch, wanted bool) {
 	}
 	id := b.ProducerID()
 	first, known := o.open[id]
-	switch kind := markerOf(b); {
+	switch kind := format.MarkerOf(b); {
 	case !b.IsControl():
 		if !known && wanted && b.Count() > 0 {
 			o.open[id] = b.BaseOffset()
 		}
-	case kind == markerAbort && known:
+	case kind == format.MarkerAbort && known:
 		o.ended[id] = append(o.ended[id], abortedRange{first, b.LastOffset()})
 		o.count++
 		delete(o.open, id)
-	case kind == markerCommit:
+	case kind == format.MarkerCommit:
 		delete(o.open, id)
 	}
-}
-
-// The types of markers; other control records exist.
-const (
-	markerNone   int16 = -1
-	markerAbort  int16 = 0
-	markerCommit int16 = 1
-)
-
-// markerOf returns the type of a control batch: the key of its record is version int16 and type int16.
-func markerOf(b batch.Batch) int16 {
-	kind := markerNone
-	if !b.IsControl() {
-		return kind
-	}
-	_ = b.Entries(func(e batch.Entry) bool { // one that cannot be read is none
-		if len(e.Key) >= 4 {
-			kind = int16(binary.BigEndian.Uint16(e.Key[2:]))
-		}
-		return false
-	})
-	return kind
 }
 
 // beginResolving looks for the outcome of the transactions from the batch in c.held on. It reads beyond the

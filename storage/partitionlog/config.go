@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -82,9 +83,6 @@ const defaultIndexLag = 256 << 10
 // defaultMaxProducers is far above what well-behaved clients need; it bounds memory to about 20 MB.
 const defaultMaxProducers = 100_000
 
-// maxSegmentBytes is the largest position in Kafka's 32-bit offset index.
-const maxSegmentBytes = math.MaxInt32
-
 // DefaultConfig returns Kafka's defaults: segments of 1 GiB or a week, seven days of retention.
 func DefaultConfig() Config {
 	return withDefaults(Config{RetentionBytes: -1, RetentionMs: defaultSegmentMs})
@@ -95,7 +93,7 @@ func withDefaults(c Config) Config {
 	if c.SegmentBytes <= 0 {
 		c.SegmentBytes = defaultSegmentBytes
 	}
-	c.SegmentBytes = min(c.SegmentBytes, maxSegmentBytes)
+	c.SegmentBytes = min(c.SegmentBytes, format.MaxSegmentBytes)
 	if c.SegmentMs <= 0 {
 		c.SegmentMs = defaultSegmentMs
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -131,7 +132,7 @@ func (f *fixture) flip(t *testing.T, name string, at int64) {
 	l, err := Open(fs, testDir, smallConfig(), f.state, Boot)
 	what := fmt.Sprintf("%s, byte %d", name, at)
 	switch {
-	case strings.HasSuffix(name, suffixSnapshot):
+	case strings.HasSuffix(name, format.SuffixSnapshot):
 		var damaged *CorruptError
 		if !errors.As(err, &damaged) {
 			t.Errorf("%s: got %v, want a refusal", what, err)
@@ -145,7 +146,7 @@ func (f *fixture) flip(t *testing.T, name string, at int64) {
 	if wrong != nil {
 		t.Errorf("%s: %v", what, wrong)
 	}
-	if isLog := strings.HasSuffix(name, suffixLog); isLog != (refused != nil) && !(isLog && f.below(name, at)) {
+	if isLog := strings.HasSuffix(name, format.SuffixLog); isLog != (refused != nil) && !(isLog && f.below(name, at)) {
 		t.Errorf("%s: got %v", what, refused)
 	}
 	if again, _ := f.check(l.View()); (again != nil) != (refused != nil) {
@@ -155,7 +156,7 @@ func (f *fixture) flip(t *testing.T, name string, at int64) {
 
 // below reports whether a byte belongs to what is below the log start and never read.
 func (f *fixture) below(name string, at int64) bool {
-	base, _, _ := parseName(name)
+	base, _, _ := format.ParseName(name)
 	for _, b := range f.batches {
 		if b.BaseOffset() < base {
 			continue
@@ -205,8 +206,8 @@ func TestLostFilesAreNoticed(t *testing.T) {
 	names, err := f.fs.List(testDir)
 	must(t, err)
 	for _, name := range names {
-		_, suffix, _ := parseName(name)
-		if suffix != suffixLog && suffix != suffixSnapshot {
+		_, suffix, _ := format.ParseName(name)
+		if suffix != format.SuffixLog && suffix != format.SuffixSnapshot {
 			continue
 		}
 		for _, spoil := range []func(fs *vfs.Mem) error{
@@ -223,7 +224,7 @@ func TestLostFilesAreNoticed(t *testing.T) {
 			must(t, spoil(fs))
 			var damaged *CorruptError
 			l, err := Open(fs, testDir, smallConfig(), f.state, Boot)
-			if suffix == suffixLog { // It costs only its batches.
+			if suffix == format.SuffixLog { // It costs only its batches.
 				must(t, err)
 				refused, wrong := f.check(l.View())
 				must(t, wrong)
@@ -242,7 +243,7 @@ func TestDoesWithoutAccelerators(t *testing.T) {
 	names, err := f.fs.List(testDir)
 	must(t, err)
 	for _, name := range names {
-		if _, suffix, _ := parseName(name); suffix != suffixLog && suffix != suffixSnapshot {
+		if _, suffix, _ := format.ParseName(name); suffix != format.SuffixLog && suffix != format.SuffixSnapshot {
 			must(t, f.fs.Remove(testDir+"/"+name))
 		}
 	}
@@ -253,7 +254,7 @@ func TestDoesWithoutAccelerators(t *testing.T) {
 	state := checkpoint(t, l) // writes them anew
 	reads := 0
 	counting := vfs.NewFaulty(f.fs, func(op vfs.Op) error {
-		if op.Kind == vfs.OpRead && strings.HasSuffix(op.Name, suffixLog) {
+		if op.Kind == vfs.OpRead && strings.HasSuffix(op.Name, format.SuffixLog) {
 			reads++
 		}
 		return nil
@@ -262,9 +263,9 @@ func TestDoesWithoutAccelerators(t *testing.T) {
 	if _, err := l.View().segments[0].readOnlySpan(l.View()).summary(); err != nil || reads > 0 {
 		t.Errorf("got %v and %d reads of segments, want the summaries from the manifest", err, reads)
 	}
-	before := l.local.active.current
+	before := l.local.active.Current
 	appendTo(t, l, 2000)
-	if reads > 1 || l.local.active.current.offsetEntries < before.offsetEntries { // the files may lack what the end has
+	if reads > 1 || l.local.active.Current.OffsetEntries < before.OffsetEntries { // the files may lack what the end has
 		t.Errorf("got %d reads of segments by an append, want the index from its file", reads)
 	}
 }
@@ -288,7 +289,7 @@ func TestRefusesWhatIsNotItsOwn(t *testing.T) {
 	}
 	refuses(other, f.state, "another topic")
 	refuses(smallConfig(), nil, "epoch 2")
-	file, err := f.fs.Create(testDir + "/" + nameEpochs) // torn by the crash that also took the write-ahead log
+	file, err := f.fs.Create(testDir + "/" + format.NameEpochs) // torn by the crash that also took the write-ahead log
 	must(t, err)
 	must(t, file.Close())
 	refuses(smallConfig(), nil, "write-ahead log")

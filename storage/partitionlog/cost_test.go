@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -79,8 +80,8 @@ func TestColdReadsVerifyWhatTheyNeed(t *testing.T) {
 		ops = counter{}
 		_, err = readRegion(v, from, 1, true)
 		must(t, err)
-		if ops.read > scanBufferSize {
-			t.Errorf("offset %d: read %d bytes, want at most %d", from, ops.read, scanBufferSize)
+		if ops.read > format.ScanBufferSize {
+			t.Errorf("offset %d: read %d bytes, want at most %d", from, ops.read, format.ScanBufferSize)
 		}
 		ops = counter{}
 		_, err = readRegion(v, from, 1, true)
@@ -145,7 +146,7 @@ func TestIdleLogRestsAndAwakes(t *testing.T) {
 	c := Config{IndexIntervalBytes: 100, TopicID: testTopic, indexLag: 1}
 	l := openLog(t, fs, c, nil, Boot)
 	appendTo(t, l, 1, 2, 3, 4, 5)
-	entries := l.local.active.current
+	entries := l.local.active.Current
 	checkpoint(t, l)
 	if l.local.active.loaded || l.local.active.tail != nil || l.config.Handles.OpenFiles() != 0 {
 		t.Errorf("an idle log holds %v, %v, %d open files", l.local.active.loaded, l.local.active.tail, l.config.Handles.OpenFiles())
@@ -157,8 +158,8 @@ func TestIdleLogRestsAndAwakes(t *testing.T) {
 		t.Errorf("available while idle: got %d of %d", available, l.View().Size())
 	}
 	appendTo(t, l, 6, 7)
-	if l.local.active.current.offsetEntries <= entries.offsetEntries {
-		t.Errorf("got %+v after %+v", l.local.active.current, entries)
+	if l.local.active.Current.OffsetEntries <= entries.OffsetEntries {
+		t.Errorf("got %+v after %+v", l.local.active.Current, entries)
 	}
 	state := checkpoint(t, l)
 	if batches, err := readAll(openLog(t, fs, c, state, Boot).View(), 0, 1); err != nil || len(batches) != 7 {
@@ -277,7 +278,7 @@ func TestRebuiltIndexUnderAnotherIntervalIsKept(t *testing.T) {
 	l := openLog(t, fs, c, nil, Boot)
 	appendTo(t, l, 1, 2, 3, 4, 5, 6, 7, 8)
 	state := checkpoint(t, l)
-	must(t, fs.Remove(testDir+"/"+fileName(0, suffixIndex)))
+	must(t, fs.Remove(testDir+"/"+format.FileName(0, format.SuffixIndex)))
 	c.IndexIntervalBytes = 300
 	l = openLog(t, fs, c, state, Boot)
 	appendTo(t, l, 9)

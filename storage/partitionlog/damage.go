@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -82,14 +83,14 @@ func (d *Damage) isCurrent() bool {
 	if d.inFile {
 		return d.segment.damage.reaching(d.from) == d
 	}
-	return d.segment.sharedDamage.reaching(d.from) == d && d.segment.sharedRanges().holding(d.Base) != nil
+	return d.segment.sharedDamage.reaching(d.from) == d && d.segment.sharedRanges().Holding(d.Base) != nil
 }
 
 // newDamage returns d with the names of the segment and of its log, and without an erased beginning.
 func (s *Segment) newDamage(d Damage) *Damage {
 	d.Origin, d.Group, d.segment = s.files.origin, s.files.group, s
-	if hole := s.erased.Load(); hole != nil && d.from < hole.end.position && hole.end.position < d.to {
-		d.Base, d.from = hole.end.offset, hole.end.position
+	if hole := s.erased.Load(); hole != nil && d.from < hole.End.Position && hole.End.Position < d.to {
+		d.Base, d.from = hole.End.Offset, hole.End.Position
 	}
 	return &d
 }
@@ -126,11 +127,11 @@ func (s *Segment) report(d *Damage) {
 }
 
 // addShared is Pieces.Add for the bytes of a range between two positions. It reports damage.
-func (s *Segment) addShared(p *sharedlog.Pieces, r *sharedRange, from, to SegmentPosition) error {
-	if r.missing() {
+func (s *Segment) addShared(p *sharedlog.Pieces, r *format.SharedRange, from, to SegmentPosition) error {
+	if r.Missing() {
 		return s.missingError(r)
 	}
-	err := p.Add(r.group, r.address(from), r.address(to))
+	err := p.Add(r.Group, r.Address(from), r.Address(to))
 	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
 		s.reportBatch(r, &damaged.Batch, err)
 	}
@@ -138,9 +139,9 @@ func (s *Segment) addShared(p *sharedlog.Pieces, r *sharedRange, from, to Segmen
 }
 
 // reportBatch reports a damaged batch of a shared range, to which it clips the batch.
-func (s *Segment) reportBatch(r *sharedRange, b *sharedlog.Batch, cause error) {
-	r.clip(b)
-	at := r.position(b.At)
+func (s *Segment) reportBatch(r *format.SharedRange, b *sharedlog.Batch, cause error) {
+	r.Clip(b)
+	at := r.Position(b.At)
 	s.report(s.newDamage(Damage{Base: b.Base, Next: b.Next, Err: cause, from: at, to: at + int64(b.Size)}))
 }
 

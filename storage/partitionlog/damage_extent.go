@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -64,12 +65,12 @@ func (f *fileDamage) forget(d *Damage) {
 // skipDamage handles the failure of the batch at a position, which should have the base offset want. It
 // reports the damage, and returns a substitute header as span.verified does. Other causes are returned.
 func (sp *span) skipDamage(
-	r *scanner, at SegmentPosition, want protocol.Offset, cause error,
+	r *format.Scanner, at SegmentPosition, want protocol.Offset, cause error,
 ) (batch.Header, error) {
 	if sp.inHole(at) { // The batch was erased while it was read.
 		return sp.holeHeader(r, at, want)
 	}
-	shared, _ := sp.sharedRanges().part(at, sp.size)
+	shared, _ := sp.sharedRanges().Part(at, sp.size)
 	if _, corrupt := errors.AsType[*CorruptError](cause); !corrupt || shared != nil {
 		return batch.Header{}, cause
 	}
@@ -77,18 +78,18 @@ func (sp *span) skipDamage(
 	if d == nil || d.from > at {
 		d = sp.newDamage(Damage{Base: want, Next: sp.end, Err: cause, from: at, to: sp.size, inFile: true})
 		for _, later := range slices.Backward(sp.sharedRanges()) {
-			if later.from > at {
-				d.to, d.Next = min(later.from, sp.size), min(later.base, sp.end)
+			if later.From > at {
+				d.to, d.Next = min(later.From, sp.size), min(later.Base, sp.end)
 			}
 		}
-		sp.narrow(r.file, d)
+		sp.narrow(r.File, d)
 		d = sp.damage.add(d)
 	}
 	sp.report(d)
-	r.unreadable = d.Err
+	r.Unreadable = d.Err
 	return batch.Header{
 		BaseOffset: want, LastOffset: min(d.Next, sp.end) - 1, Size: int(min(d.to, sp.size) - at),
-		MaxTimestamp: sp.recorded().maxTimestamp,
+		MaxTimestamp: sp.recorded().MaxTimestamp,
 	}, nil
 }
 
@@ -103,12 +104,12 @@ func (sp *span) endsEarly(end protocol.Offset) error {
 
 // narrow ends d at the first intact batch after its beginning, if there is one. It needs no index.
 func (sp *span) narrow(file vfs.File, d *Damage) {
-	search, probe := sp.scan(file, scanBufferSize), sp.scan(file, probeSize)
-	defer search.close()
-	defer probe.close()
-	search.ahead = d.to
+	search, probe := sp.scan(file, format.ScanBufferSize), sp.scan(file, probeSize)
+	defer search.Close()
+	defer probe.Close()
+	search.Ahead = d.to
 	own, _ := sp.header(&probe, d.from, d.Base) // Its size and its offsets may be intact.
-	for at := range search.candidates(d.from+batch.HeaderSize, d.to) {
+	for at := range search.Candidates(d.from+batch.HeaderSize, d.to) {
 		h, err := sp.header(&probe, at, protocol.NoOffset)
 		if err == nil && h.BaseOffset > d.Base && at+int64(h.Size) <= d.to &&
 			(at == d.from+int64(own.Size) && h.BaseOffset == own.NextOffset() || sp.isFollowed(&probe, at, &h, d)) &&
@@ -121,7 +122,7 @@ func (sp *span) narrow(file vfs.File, d *Damage) {
 
 // isFollowed reports whether the next batch, or the end of d, confirms the base offset of a batch. Its CRC
 // does not cover that, and a batch inside the value of a record has a valid CRC too.
-func (sp *span) isFollowed(r *scanner, at SegmentPosition, h *batch.Header, d *Damage) bool {
+func (sp *span) isFollowed(r *format.Scanner, at SegmentPosition, h *batch.Header, d *Damage) bool {
 	if at += int64(h.Size); at == d.to {
 		return h.NextOffset() == d.Next
 	}
@@ -129,24 +130,11 @@ func (sp *span) isFollowed(r *scanner, at SegmentPosition, h *batch.Header, d *D
 	return err == nil
 }
 
-// unopenedFile stands for a segment file that is missing or cannot be opened, so that its batches fail like
-// any others. It implements only ReadAt and Close.
-type unopenedFile struct {
-	vfs.File
-	err error
-}
-
-// ReadAt implements vfs.File.
-func (f unopenedFile) ReadAt([]byte, int64) (int, error) { return 0, f.err }
-
-// Close implements vfs.File.
-func (unopenedFile) Close() error { return nil }
-
 // acquireForRead is acquire for callers that verify what they read.
 func (s *Segment) acquireForRead() (*handle, error) {
 	h, err := s.acquire()
 	if isDamage(err) {
-		return new(handle).init(unopenedFile{err: err}), nil
+		return new(handle).init(format.UnopenedFile{Err: err}), nil
 	}
 	return h, err
 }

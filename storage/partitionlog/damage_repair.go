@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -30,8 +31,8 @@ var (
 type Repair struct {
 	damage   *Damage
 	log      *Log
-	extent   sharedRange     // offsets and positions of the damage, also in a segment file
-	start    protocol.Offset // the first offset of the extent that is not deleted
+	extent   format.SharedRange // offsets and positions of the damage, also in a segment file
+	start    protocol.Offset    // the first offset of the extent that is not deleted
 	sortable protocol.Offset
 	diverged bool // Segment.diverged at the beginning
 	// compaction is that of this log, or nil if it neither is nor was compacted here.
@@ -60,7 +61,7 @@ func (s *Shared) BeginRepair(d *Damage) (*Repair, error) {
 		return nil, ErrNeedsCheckpoint
 	}
 	r := &Repair{
-		damage: d, log: l, extent: sharedRange{base: d.Base, next: d.Next, from: d.from, to: d.to},
+		damage: d, log: l, extent: format.SharedRange{Base: d.Base, Next: d.Next, From: d.from, To: d.to},
 		start: max(d.Base, l.start), sortable: l.local.sortable, diverged: d.segment.diverged,
 		spool: spool{files: l.files}, base: d.Base, next: d.Base, written: d.from, padded: d.Base,
 	}
@@ -74,34 +75,34 @@ func (s *Shared) BeginRepair(d *Damage) (*Repair, error) {
 // those one at a time. It reads a number of batches that is logarithmic in the size of the damage.
 func (r *Repair) Widen() {
 	s, e := r.damage.segment, &r.extent
-	shared := s.sharedRanges().holding(e.base)
-	if shared == nil || shared.missing() {
+	shared := s.sharedRanges().Holding(e.Base)
+	if shared == nil || shared.Missing() {
 		return
 	}
-	for step, growing := int64(1), true; step > 0 && e.to < shared.to; {
-		b, found := s.batchIn(shared, min(e.to+step, shared.to)-1)
+	for step, growing := int64(1), true; step > 0 && e.To < shared.To; {
+		b, found := s.batchIn(shared, min(e.To+step, shared.To)-1)
 		pieces := s.files.store.NewPieces()
-		damaged := found && b.Next <= r.sortable && pieces.Add(shared.group, b.At, b.At+1) != nil
+		damaged := found && b.Next <= r.sortable && pieces.Add(shared.Group, b.At, b.At+1) != nil
 		pieces.Close()
 		if damaged {
-			e.next, e.to = b.Next, shared.position(b.At)+int64(b.Size)
+			e.Next, e.To = b.Next, shared.Position(b.At)+int64(b.Size)
 		}
 		if step, growing = step/2, growing && damaged; growing {
-			step = e.to - e.from
+			step = e.To - e.From
 		}
 	}
 }
 
 // Wanted returns the offset from which Take needs batches next, and their size at most.
 func (r *Repair) Wanted() (from protocol.Offset, bytes int64) {
-	return max(r.next, r.start), r.extent.to - r.extent.from - r.spool.size
+	return max(r.next, r.start), r.extent.To - r.extent.From - r.spool.size
 }
 
 // Compacted reports whether Copy.Compaction makes a difference.
 func (r *Repair) Compacted() bool { return r.compaction != nil }
 
 // Complete reports whether all batches are collected, so that Write is next.
-func (r *Repair) Complete() bool { return r.next == r.extent.next }
+func (r *Repair) Complete() bool { return r.next == r.extent.Next }
 
 // Take collects the batches at the beginning of a copy that fit. It returns an error if there is none, and
 // the Repair may then go on with another source.
@@ -125,7 +126,7 @@ func (r *Repair) Take(c Copy) error {
 }
 
 func (r *Repair) noteProgress() {
-	r.log.files.shared.noteProgress(r.spool.size+r.written-r.extent.from, &r.damage.furthest)
+	r.log.files.shared.noteProgress(r.spool.size+r.written-r.extent.From, &r.damage.furthest)
 }
 
 var errNoCopy = errors.New("there is no intact copy")
@@ -139,7 +140,7 @@ func (r *Repair) take(c *Copy, h *batch.Header, b batch.Batch) error {
 		r.base, r.next = h.BaseOffset, h.BaseOffset
 	}
 	v := r.log.View()
-	fits := r.fits(h) && (h.LastOffset < v.start || h.LeaderEpoch == v.epochs.at(max(h.BaseOffset, v.start)))
+	fits := r.fits(h) && (h.LastOffset < v.start || h.LeaderEpoch == v.epochs.At(max(h.BaseOffset, v.start)))
 	switch {
 	case !fits && c.own:
 		return errNoCopy // The checksum does not cover these fields.
@@ -159,16 +160,16 @@ func (r *Repair) take(c *Copy, h *batch.Header, b batch.Batch) error {
 func (r *Repair) fits(h *batch.Header) bool {
 	_, room := r.Wanted()
 	switch room -= int64(h.Size); {
-	case h.BaseOffset != r.next || h.LastOffset >= r.extent.next:
+	case h.BaseOffset != r.next || h.LastOffset >= r.extent.Next:
 		return false
-	case h.NextOffset() < r.extent.next || r.skipsDeleted():
+	case h.NextOffset() < r.extent.Next || r.skipsDeleted():
 		return room >= batch.HeaderSize
 	}
 	return room == 0
 }
 
 // skipsDeleted reports whether the copies begin after the extent does. They are then aligned with its end.
-func (r *Repair) skipsDeleted() bool { return r.base > r.extent.base }
+func (r *Repair) skipsDeleted() bool { return r.base > r.extent.Base }
 
 // keepsKeys reports whether a batch from a log with that compaction can neither resurrect nor lose a key.
 //

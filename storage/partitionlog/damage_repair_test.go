@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -142,7 +143,7 @@ func TestLostSegmentFilesArePatched(t *testing.T) {
 			if variant&1 != 0 {
 				must(t, vfs.WriteFileSync(fs, s.Name(), data[:len(data)/2]))
 			}
-			for _, suffix := range []string{suffixIndex, suffixTxn}[:variant&2] {
+			for _, suffix := range []string{format.SuffixIndex, format.SuffixTxn}[:variant&2] {
 				_ = fs.Remove(s.name(suffix)) // Not every segment has them.
 			}
 			l := openReporting(t, fs, smallConfig(), f.state)
@@ -172,7 +173,7 @@ func TestDamageBesideALostTransactionIndexFailsOnlyCommittedReads(t *testing.T) 
 	must(t, peer.Append([]batch.Batch{batch.Build(o, batch.Marker(false, 0, 1))}))
 	state := checkpoint(t, peer)
 	fs = fs.DurableClone()
-	must(t, errors.Join(fs.FlipBit(peer.local.last().Name(), 65, 1), fs.Remove(peer.local.last().name(suffixTxn))))
+	must(t, errors.Join(fs.FlipBit(peer.local.last().Name(), 65, 1), fs.Remove(peer.local.last().name(format.SuffixTxn))))
 	l := openReporting(t, fs, c, state)
 	appendTo(t, l, 1)
 	state = checkpoint(t, l)
@@ -182,7 +183,7 @@ func TestDamageBesideALostTransactionIndexFailsOnlyCommittedReads(t *testing.T) 
 			t.Fatalf("got %v, want an error", got)
 		}
 		must(t, patch(l.files.shared, replicaSource(peer)))
-		if x, err := new(l.View().span(0)).indexes(); err != nil || x.aborted.entries() != 1 {
+		if x, err := new(l.View().span(0)).indexes(); err != nil || x.Aborted.Entries() != 1 {
 			t.Fatalf("got %+v and %v, want one aborted transaction", x, err)
 		}
 	}
@@ -192,16 +193,16 @@ func TestALargeLostFileIsPatchedAndIndexed(t *testing.T) {
 	for _, start := range []protocol.Offset{0, 30} {
 		c := Config{TopicID: testTopic}
 		peer, fs, state := evenLog(t, c, 90, 100<<10)
-		must(t, errors.Join(fs.Remove(peer.local.last().Name()), fs.Remove(peer.local.last().name(suffixIndex))))
+		must(t, errors.Join(fs.Remove(peer.local.last().Name()), fs.Remove(peer.local.last().name(format.SuffixIndex))))
 		l := openReporting(t, fs, c, state)
 		must(t, errors.Join(l.AdvanceStart(start), peer.AdvanceStart(start), patch(l.files.shared, replicaSource(peer))))
 		state = checkpoint(t, l)
 		l = openReporting(t, fs.DurableClone(), c, state)
 		wantUnserved(t, l)
 		sp := l.View().span(0)
-		x, read := sp.readIndexes(sp.info.Load().mark)
-		if b, skipped, _ := sp.scanIndexes(l.config.IndexIntervalBytes); skipped || !read || b.mark() != x.mark() {
-			t.Errorf("got the indexes %+v, want %+v; skipped: %t", x.mark(), b.mark(), skipped)
+		x, read := sp.readIndexes(sp.info.Load().Mark)
+		if b, skipped, _ := sp.scanIndexes(l.config.IndexIntervalBytes); skipped || !read || b.Mark() != x.Mark() {
+			t.Errorf("got the indexes %+v, want %+v; skipped: %t", x.Mark(), b.Mark(), skipped)
 		}
 	}
 }
@@ -252,7 +253,7 @@ func TestACompactedLogTakesOnlyCopiesThatKeepItsKeys(t *testing.T) {
 	} {
 		_, fs, state := evenLog(t, compactConfig(), 4, 40)
 		l := openReporting(t, fs, compactConfig(), state)
-		l.files.noteReached(compactionProgress{compacted: test.compacted})
+		l.files.noteReached(format.CompactionProgress{Compacted: test.compacted})
 		for _, at := range test.flips {
 			must(t, fs.FlipBit(l.local.last().Name(), at, 1))
 		}
@@ -268,7 +269,7 @@ func TestAReadErrorIsUnpatchableUntilItPasses(t *testing.T) {
 	peer, fs, state := evenLog(t, smallConfig(), 2, 40)
 	var failure error = syscall.EIO
 	l := openReporting(t, vfs.NewFaulty(fs, func(op vfs.Op) error {
-		if op.Kind == vfs.OpRead && (path.Ext(op.Name) == suffixLog || path.Base(op.Name) == nameMetadata) {
+		if op.Kind == vfs.OpRead && (path.Ext(op.Name) == format.SuffixLog || path.Base(op.Name) == format.NameMetadata) {
 			return failure
 		}
 		return nil

@@ -1,10 +1,6 @@
 package partitionlog
 
-import (
-	"slices"
-
-	"github.com/chronik-go/chronik/storage/sharedlog"
-)
+import "slices"
 
 // joinSharedDamage returns the damage that has the batches of d and their damaged neighbours in the same
 // shared range. So a lost file makes one entry for each segment, however many batches it had.
@@ -12,14 +8,14 @@ func (s *Segment) joinSharedDamage(d *Damage) *Damage {
 	f := &s.sharedDamage
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	r := s.sharedRanges().holding(d.Base)
+	r := s.sharedRanges().Holding(d.Base)
 	if r == nil {
 		return d
 	}
-	d.Next, d.to = min(d.Next, r.next), min(d.to, r.to) // A gap may reach beyond the range.
-	first := f.search(max(d.from-1, r.from))
+	d.Next, d.to = min(d.Next, r.Next), min(d.to, r.To) // A gap may reach beyond the range.
+	first := f.search(max(d.from-1, r.From))
 	after := first
-	for ; after < len(f.all()) && f.all()[after].from <= min(d.to, r.to-1); after++ {
+	for ; after < len(f.all()) && f.all()[after].from <= min(d.to, r.To-1); after++ {
 		known := f.all()[after]
 		if known.from <= d.from && d.to <= known.to {
 			return known
@@ -39,12 +35,12 @@ func (s *Segment) trimSharedDamage() {
 	f, ranges := &s.sharedDamage, s.sharedRanges()
 	f.mu.Lock()
 	f.list = new(slices.DeleteFunc(f.all(), func(d *Damage) bool {
-		if r := ranges.holding(d.Base); r != nil && d.Next <= r.next {
+		if r := ranges.Holding(d.Base); r != nil && d.Next <= r.Next {
 			return false
 		}
 		for _, r := range ranges {
-			if from, to := max(d.from, r.from), min(d.to, r.to); from < to {
-				rest := Damage{Base: max(d.Base, r.base), Next: min(d.Next, r.next), Err: d.Err, from: from, to: to}
+			if from, to := max(d.from, r.From), min(d.to, r.To); from < to {
+				rest := Damage{Base: max(d.Base, r.Base), Next: min(d.Next, r.Next), Err: d.Err, from: from, to: to}
 				remaining = append(remaining, s.newDamage(rest))
 			}
 		}
@@ -55,10 +51,4 @@ func (s *Segment) trimSharedDamage() {
 	for _, d := range remaining {
 		s.report(d)
 	}
-}
-
-// clip cuts a gap (sharedlog.Batch.IsGap) to the range. Real batches never cross its ends.
-func (r *sharedRange) clip(b *sharedlog.Batch) {
-	from, to := max(b.At, r.at), min(b.At+int64(b.Size), r.address(r.to))
-	b.At, b.Size, b.Base, b.Next = from, int(to-from), max(b.Base, r.base), min(b.Next, r.next)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -46,7 +47,7 @@ func regionBytes(region Region, err error) ([]byte, error) {
 }
 
 // InBucket reports whether any of the wanted batches were uploaded.
-func (r *Repair) InBucket() bool { return len(r.log.View().remote.between(r.start, r.extent.next)) > 0 }
+func (r *Repair) InBucket() bool { return len(r.log.View().remote.between(r.start, r.extent.Next)) > 0 }
 
 // ReadBucket returns about maxBytes of the wanted batches, or a *NotCachedError while they are downloaded.
 func (r *Repair) ReadBucket(maxBytes int) (Copy, error) {
@@ -64,27 +65,27 @@ func (r *Repair) ReadBucket(maxBytes int) (Copy, error) {
 // a read error has passed, or the page cache still has what the disk has lost.
 func (r *Repair) ReadOwn(maxBytes int) Copy {
 	s, c := r.damage.segment, Copy{own: true}
-	if shared := s.sharedRanges().holding(r.next); shared != nil && !shared.missing() {
-		s.files.store.RetryGap(shared.group, r.next)
+	if shared := s.sharedRanges().Holding(r.next); shared != nil && !shared.Missing() {
+		s.files.store.RetryGap(shared.Group, r.next)
 	}
 	_, room := r.Wanted()
 	if room == batch.HeaderSize { // Replicas cut their fillers differently, but a filler needs no copy.
-		filler := batch.Filler(r.next, r.extent.next-1, r.log.View().epochs.at(r.extent.next-1))
+		filler := batch.Filler(r.next, r.extent.Next-1, r.log.View().epochs.At(r.extent.Next-1))
 		if r.matchesDamaged(new(filler.Header())) {
 			return Copy{Batches: filler, own: true}
 		}
 	}
-	r.scanDamaged(func(sp *span, scan *scanner, from SegmentPosition) {
+	r.scanDamaged(func(sp *span, scan *format.Scanner, from SegmentPosition) {
 		size := int64(0)
 		for next := r.next; size < min(room, int64(maxBytes)); {
 			h, err := sp.header(scan, from+size, next)
-			if err != nil || scan.unreadable != nil || sp.verifyCRC(scan, from+size, &h) != nil {
+			if err != nil || scan.Unreadable != nil || sp.verifyCRC(scan, from+size, &h) != nil {
 				break
 			}
 			size, next = size+int64(h.Size), h.NextOffset()
 		}
 		c.Batches = make([]byte, size)
-		_, _ = scan.file.ReadAt(c.Batches, from) // Take verifies them.
+		_, _ = scan.File.ReadAt(c.Batches, from) // Take verifies them.
 	})
 	return c
 }
@@ -92,10 +93,10 @@ func (r *Repair) ReadOwn(maxBytes int) Copy {
 // matchesDamaged reports whether the next damaged batch still has the checksum of a copy, in its header or
 // as that of its content. Then the copy has the bytes that were there.
 func (r *Repair) matchesDamaged(h *batch.Header) (matches bool) {
-	r.scanDamaged(func(_ *span, scan *scanner, at SegmentPosition) {
-		stored, err := scan.bytes(at+crcStart-4, 4)
+	r.scanDamaged(func(_ *span, scan *format.Scanner, at SegmentPosition) {
+		stored, err := scan.Bytes(at+format.CrcStart-4, 4)
 		if matches = err == nil && binary.BigEndian.Uint32(stored) == h.CRC; !matches {
-			computed, err := scan.crc(at, h.Size)
+			computed, err := scan.CRC(at, h.Size)
 			matches = err == nil && computed == h.CRC
 		}
 	})
@@ -103,7 +104,7 @@ func (r *Repair) matchesDamaged(h *batch.Header) (matches bool) {
 }
 
 // scanDamaged calls fn with the position of the next wanted batch, if that is known.
-func (r *Repair) scanDamaged(fn func(*span, *scanner, SegmentPosition)) {
+func (r *Repair) scanDamaged(fn func(*span, *format.Scanner, SegmentPosition)) {
 	sp, found := r.log.View().spanOf(r.damage.segment)
 	if !found || r.skipsDeleted() {
 		return
@@ -114,7 +115,7 @@ func (r *Repair) scanDamaged(fn func(*span, *scanner, SegmentPosition)) {
 	}
 	defer h.release()
 	scan := sp.scan(h.file, probeSize)
-	defer scan.close()
-	scan.ahead = r.extent.to
-	fn(&sp, &scan, r.extent.from+r.spool.size)
+	defer scan.Close()
+	scan.Ahead = r.extent.To
+	fn(&sp, &scan, r.extent.From+r.spool.size)
 }

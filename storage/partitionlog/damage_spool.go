@@ -1,6 +1,9 @@
 package partitionlog
 
-import "github.com/chronik-go/chronik/storage/vfs"
+import (
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
 
 // repairStepBytes is about how much a Repair holds in memory, and writes in one step.
 const repairStepBytes = 4 << 20
@@ -20,7 +23,7 @@ func (s *spool) add(data []byte) error {
 	if len(s.recent) >= repairStepBytes {
 		err := s.files.ensureDirectory()
 		if err == nil && s.file == nil {
-			s.file, err = s.files.createUnlinked(nameSpool)
+			s.file, err = s.files.createUnlinked(format.NameSpool)
 		}
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -16,15 +17,15 @@ import (
 // an error the Repair is of no further use.
 func (r *Repair) Write() (done bool, err error) {
 	defer r.noteProgress()
-	r.log.files.readers.add(r.extent.base, 1) // Nothing is written into a hole after it is wiped.
-	defer r.log.files.readers.add(r.extent.base, -1)
+	r.log.files.readers.add(r.extent.Base, 1) // Nothing is written into a hole after it is wiped.
+	defer r.log.files.readers.add(r.extent.Base, -1)
 	if err := r.log.files.ensureDirectory(); err != nil {
 		return false, err
 	}
 	if err := r.prepareFile(); err != nil {
 		return false, err
 	}
-	if err := r.writeStep(); err != nil || r.written < r.extent.to {
+	if err := r.writeStep(); err != nil || r.written < r.extent.To {
 		return false, patchError(err)
 	}
 	err = r.commit()
@@ -51,7 +52,7 @@ func (r *Repair) prepareFile() (err error) {
 		return err
 	case !found || s.diverged != r.diverged:
 		return errReplaced
-	case l.start > r.start || s.inHole(r.extent.from):
+	case l.start > r.start || s.inHole(r.extent.From):
 		return errors.New("some of the records were deleted meanwhile")
 	case r.file != nil:
 		return nil
@@ -60,7 +61,7 @@ func (r *Repair) prepareFile() (err error) {
 		err = r.createFile(&sp)
 	}
 	if err == nil && r.skipsDeleted() {
-		err = s.removeIndexFile(suffixIndex)
+		err = s.removeIndexFile(format.SuffixIndex)
 	}
 	return patchError(err)
 }
@@ -80,8 +81,8 @@ func (r *Repair) createFile(sp *span) (err error) {
 	if sp.files.named.Add(1); old == nil {
 		return nil
 	}
-	err = errors.Join(sp.copyReadable(r.file, old.file, 0, r.extent.from),
-		sp.copyReadable(r.file, old.file, r.extent.to, sp.size), r.file.Sync())
+	err = errors.Join(sp.copyReadable(r.file, old.file, 0, r.extent.From),
+		sp.copyReadable(r.file, old.file, r.extent.To, sp.size), r.file.Sync())
 	if err != nil {
 		return errors.Join(err, sp.files.fs.Remove(sp.Name()))
 	}
@@ -94,9 +95,9 @@ func (r *Repair) createFile(sp *span) (err error) {
 
 // copyReadable copies the bytes between two positions, except shared ranges and what cannot be read.
 func (sp *span) copyReadable(target, source vfs.File, from, to SegmentPosition) error {
-	buffer := make([]byte, scanBufferSize)
+	buffer := make([]byte, format.ScanBufferSize)
 	for from < to {
-		shared, end := sp.sharedRanges().part(from, min(to, from+scanBufferSize))
+		shared, end := sp.sharedRanges().Part(from, min(to, from+format.ScanBufferSize))
 		if shared == nil {
 			n, _ := source.ReadAt(buffer[:end-from], from) // Readers report the rest as damage.
 			if _, err := target.WriteAt(buffer[:n], from); err != nil {
@@ -111,7 +112,7 @@ func (sp *span) copyReadable(target, source vfs.File, from, to SegmentPosition) 
 // writeStep writes up to the next multiple of repairStepBytes, and reads that back. It must not end within a
 // page, because the kernel would first read that page from its bad sector.
 func (r *Repair) writeStep() error {
-	size := min(r.extent.to-r.written, repairStepBytes-r.written%repairStepBytes)
+	size := min(r.extent.To-r.written, repairStepBytes-r.written%repairStepBytes)
 	for int64(len(r.pending)) < size {
 		data, err := r.nextBytes(r.written + int64(len(r.pending)))
 		if err != nil {
@@ -133,18 +134,18 @@ func (r *Repair) writeStep() error {
 // nextBytes returns the bytes from a position on. Empty batches take the offsets and the space of deleted
 // ones, so that the chain of batches stays whole.
 func (r *Repair) nextBytes(at SegmentPosition) ([]byte, error) {
-	room := r.extent.to - r.spool.size - at
+	room := r.extent.To - r.spool.size - at
 	if room <= 0 {
 		return r.spool.read(-room)
 	}
-	base, count := r.padded, min(int64(r.base-r.padded), 1+room/scanBufferSize)
+	base, count := r.padded, min(int64(r.base-r.padded), 1+room/format.ScanBufferSize)
 	if r.padded++; count == 1 {
 		r.padded = r.base
 	}
 	data := make([]byte, room/count)
-	copy(data, batch.Filler(base, r.padded-1, r.log.View().epochs.at(r.start)))
+	copy(data, batch.Filler(base, r.padded-1, r.log.View().epochs.At(r.start)))
 	binary.BigEndian.PutUint32(data[batch.Overhead-4:], uint32(len(data)-batch.Overhead))
-	binary.BigEndian.PutUint32(data[crcStart-4:], crc32.Checksum(data[crcStart:], castagnoli))
+	binary.BigEndian.PutUint32(data[format.CrcStart-4:], crc32.Checksum(data[format.CrcStart:], format.Castagnoli))
 	return data, nil
 }
 
@@ -189,7 +190,7 @@ func (r *Repair) lacksIndexEntries() bool {
 		return false
 	}
 	x, err := sp.indexes()
-	last := r.extent.to - int64(r.lastSize)
-	indexed := x.offsets.reach(int32(x.offsets.floorPosition(last) + 1))
+	last := r.extent.To - int64(r.lastSize)
+	indexed := x.Offsets.Reach(int32(x.Offsets.FloorPosition(last) + 1))
 	return err == nil && last-indexed > sp.files.indexInterval.Load()
 }

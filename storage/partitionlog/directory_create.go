@@ -1,6 +1,10 @@
 package partitionlog
 
-import "path"
+import (
+	"path"
+
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+)
 
 // ensureDirectory creates the directory and the partition.metadata of a log before its first file. Open and
 // checkpoints leave that out, because a topic may have thousands of partitions whose batches are all in the
@@ -21,7 +25,7 @@ func (f *files) ensureDirectory() error {
 	if err := f.whileOwner(func() error { return f.fs.MkdirAll(f.dir) }); err != nil {
 		return err
 	}
-	if err := f.fill(f.fs.Create, f.path(nameMetadata), f.metadata, false); err != nil {
+	if err := f.fill(f.fs.Create, f.path(format.NameMetadata), f.metadata, false); err != nil {
 		return err
 	}
 	f.named.Add(1)

@@ -2,41 +2,11 @@ package partitionlog
 
 import (
 	"cmp"
-	"encoding/base64"
-	"errors"
 	"fmt"
-	"strings"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
-
-// topicIDEncoding is how Kafka writes a UUID: 22 letters of URL-safe base64.
-var topicIDEncoding = base64.RawURLEncoding.Strict()
-
-var errMetadataFile = errors.New("not a partition.metadata file of version 0")
-
-// formatMetadata returns the content of Kafka's partition.metadata file, version 0.
-func formatMetadata(topicID [16]byte) []byte {
-	return []byte("version: 0\ntopic_id: " + topicIDEncoding.EncodeToString(topicID[:]) + "\n")
-}
-
-// parseMetadata reads what formatMetadata or Kafka writes.
-func parseMetadata(text []byte) (topicID [16]byte, err error) {
-	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
-	if len(lines) != 2 || lines[0] != "version: 0" {
-		return topicID, errMetadataFile
-	}
-	encoded, ok := strings.CutPrefix(lines[1], "topic_id: ")
-	if !ok || len(encoded) != topicIDEncoding.EncodedLen(len(topicID)) {
-		return topicID, errMetadataFile
-	}
-	decoded, err := topicIDEncoding.DecodeString(encoded)
-	if err != nil || len(decoded) != len(topicID) {
-		return topicID, errMetadataFile
-	}
-	copy(topicID[:], decoded)
-	return topicID, nil
-}
 
 // maxMetadataBytes is the largest partition.metadata that is read.
 const maxMetadataBytes = 4096
@@ -46,9 +16,9 @@ const maxMetadataBytes = 4096
 // again. From then on it must not get lost, or a later topic of the same name would take the directory for
 // its own.
 func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
-	text, err := vfs.ReadFile(f.fs, f.path(nameMetadata), maxMetadataBytes)
+	text, err := vfs.ReadFile(f.fs, f.path(format.NameMetadata), maxMetadataBytes)
 	if err == nil && !(checkpointed && differsInOneByte(text, f.metadata)) {
-		if found, parseErr := parseMetadata(text); parseErr == nil {
+		if found, parseErr := format.ParseMetadata(text); parseErr == nil {
 			if found == topicID {
 				if checkpointed {
 					f.metadata = nil
@@ -56,7 +26,7 @@ func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
 				return nil
 			}
 			return foreign("directory %s belongs to another topic: its id is %s, want %s; move it away to go on",
-				f.dir, topicIDEncoding.EncodeToString(found[:]), topicIDEncoding.EncodeToString(topicID[:]))
+				f.dir, format.TopicIDEncoding.EncodeToString(found[:]), format.TopicIDEncoding.EncodeToString(topicID[:]))
 		}
 	} else if err != nil && !vfs.IsNotExist(err) && !(checkpointed && isLost(err)) {
 		return err
@@ -64,7 +34,7 @@ func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
 	if err := f.fs.MkdirAll(f.dir); err != nil {
 		return err
 	}
-	return f.replace(nameMetadata, f.metadata, false)
+	return f.replace(format.NameMetadata, f.metadata, false)
 }
 
 // differsInOneByte tells a damaged partition.metadata from that of another topic, whose id is random.
@@ -84,9 +54,9 @@ func (f *files) settleMetadata() error {
 	if f.metadata == nil {
 		return nil
 	}
-	err := f.fill(f.fs.OpenReadWrite, f.path(nameMetadata), f.metadata, true)
+	err := f.fill(f.fs.OpenReadWrite, f.path(format.NameMetadata), f.metadata, true)
 	if vfs.IsNotExist(err) {
-		err = f.replace(nameMetadata, f.metadata, true)
+		err = f.replace(format.NameMetadata, f.metadata, true)
 	}
 	if err == nil {
 		f.metadata = nil
@@ -132,17 +102,17 @@ func (f *files) remove(name string) error {
 // the caller still closes a file that is not nil.
 func (f *files) createUnlinked(name string) (file vfs.File, err error) {
 	err = f.whileOwner(func() (err error) {
-		if file, err = f.fs.Create(f.path(name + suffixTemp)); err != nil {
+		if file, err = f.fs.Create(f.path(name + format.SuffixTemp)); err != nil {
 			return err
 		}
-		return f.fs.Remove(f.path(name + suffixTemp))
+		return f.fs.Remove(f.path(name + format.SuffixTemp))
 	})
 	return file, err
 }
 
 // stage writes a file that a rename is to give its name, and returns the name that it has till then.
 func (f *files) stage(name string, data []byte, sync bool) (temporary string, err error) {
-	temporary = f.path(name + suffixTemp)
+	temporary = f.path(name + format.SuffixTemp)
 	return temporary, f.writeNew(temporary, data, sync)
 }
 

@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -15,11 +16,11 @@ const suffixDeleted = "-delete"
 
 // TopicIDOf returns the topic id that is written in the partition.metadata of a directory.
 func TopicIDOf(fs vfs.FS, dir string) ([16]byte, error) {
-	text, err := vfs.ReadFile(fs, path.Join(dir, nameMetadata), maxMetadataBytes)
+	text, err := vfs.ReadFile(fs, path.Join(dir, format.NameMetadata), maxMetadataBytes)
 	if err != nil {
 		return [16]byte{}, err
 	}
-	return parseMetadata(text)
+	return format.ParseMetadata(text)
 }
 
 // Remove removes the directory of a partition, which must not be open. The directory is renamed first, so
@@ -39,7 +40,7 @@ func Remove(fs vfs.FS, dir string, topicID [16]byte) error {
 
 // removeLog removes the directory itself.
 func removeLog(fs vfs.FS, dir string, topicID [16]byte) error {
-	mark := crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), castagnoli)
+	mark := crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), format.Castagnoli)
 	to := deletedName(dir, mark)
 	err := fs.Rename(dir, to)
 	for ; vfs.IsExist(err); err = fs.Rename(dir, to) { // what an earlier removal had to leave
@@ -59,22 +60,7 @@ func removeLog(fs vfs.FS, dir string, topicID [16]byte) error {
 }
 
 func deletedName(dir string, mark uint32) string {
-	return siblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixDeleted))
-}
-
-// maxName is how long the name of a file may be, in bytes, on all file systems that matter. That of a
-// partition's directory may take all of it, so topics have 249 characters at most.
-const maxName = 255
-
-// siblingDir returns dir with suffix appended. A name that would get too long is shortened, with a checksum
-// in place of the rest.
-func siblingDir(dir, suffix string) string {
-	parent, name := path.Split(dir)
-	if len(name)+len(suffix) <= maxName {
-		return dir + suffix
-	}
-	sum := fmt.Sprintf(".%08x", crc32.Checksum([]byte(name), castagnoli))
-	return parent + name[:maxName-len(suffix)-len(sum)] + sum + suffix
+	return format.SiblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixDeleted))
 }
 
 // RemoveDeleted removes the remains of deleted partitions under the directory that holds the partitions. It
@@ -102,7 +88,7 @@ func RemoveDeleted(fs vfs.FS, dir string) error {
 
 // WithoutFutureSuffix returns the name of a partition's directory for that of its future log.
 func WithoutFutureSuffix(name string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(name, futureSuffixes[0]), futureSuffixes[1])
+	return strings.TrimSuffix(strings.TrimSuffix(name, format.FutureSuffixes[0]), format.FutureSuffixes[1])
 }
 
 // removeDirectory removes our files and then the directory, if nothing else is in it.
@@ -128,10 +114,10 @@ func removeDirectory(fs vfs.FS, dir string) error {
 }
 
 func isOurs(name string) bool {
-	if name == nameEpochs || name == nameMetadata || name == nameManifest || name == nameProgress ||
-		name == namePurged || name == nameGivenUp || isTemporary(name) {
+	if name == format.NameEpochs || name == format.NameMetadata || name == format.NameManifest || name == format.NameProgress ||
+		name == format.NamePurged || name == format.NameGivenUp || format.IsTemporary(name) {
 		return true
 	}
-	_, _, ok := parseName(name)
+	_, _, ok := format.ParseName(name)
 	return ok
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -17,8 +18,8 @@ const suffixStray = "-stray"
 // the partition is renamed too.
 func SetAside(fs vfs.FS, dir string, topicID [16]byte) (string, error) {
 	mark := strayMark(dir, topicID)
-	for _, name := range futureSuffixes {
-		if _, err := setAside(fs, siblingDir(dir, name), mark); err != nil && !vfs.IsNotExist(err) {
+	for _, name := range format.FutureSuffixes {
+		if _, err := setAside(fs, format.SiblingDir(dir, name), mark); err != nil && !vfs.IsNotExist(err) {
 			return "", err
 		}
 	}
@@ -41,11 +42,11 @@ func setAside(fs vfs.FS, dir string, mark uint32) (string, error) {
 
 // strayMark returns the number in the first name that SetAside tries.
 func strayMark(dir string, topicID [16]byte) uint32 {
-	return crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), castagnoli)
+	return crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), format.Castagnoli)
 }
 
 func strayName(dir string, mark uint32) string {
-	return siblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixStray))
+	return format.SiblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixStray))
 }
 
 // Strays returns how many directories were set aside under the one that holds the partitions.
@@ -65,7 +66,7 @@ func Strays(fs vfs.FS, dir string) (int, error) {
 
 // Exists reports whether there is a log at dir, or a future log that is about to replace it.
 func Exists(fs vfs.FS, dir string) (bool, error) {
-	for _, name := range []string{dir, siblingDir(dir, futureSuffixes[0]), siblingDir(dir, futureSuffixes[1])} {
+	for _, name := range []string{dir, format.SiblingDir(dir, format.FutureSuffixes[0]), format.SiblingDir(dir, format.FutureSuffixes[1])} {
 		if _, err := fs.Stat(name); err == nil {
 			return true, nil
 		} else if !vfs.IsNotExist(err) {

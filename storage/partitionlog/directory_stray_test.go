@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -14,7 +15,7 @@ func TestWhatIsSetAsideIsKept(t *testing.T) {
 		disk := vfs.NewMem()
 		dir := "/topics/" + name
 		for range 3 {
-			for _, one := range []string{dir, futureID(1).dir(dir)} {
+			for _, one := range []string{dir, format.FutureID(1).Dir(dir)} {
 				if err := vfs.MkdirAllSync(disk, one); err != nil {
 					t.Fatal(err)
 				}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -44,7 +45,7 @@ func (s *Shared) DeadBytes() map[wal.GroupID]DeadRange {
 	dead := map[wal.GroupID]DeadRange{}
 	for group, l := range logs {
 		v := l.View()
-		if base := cmp.Or(v.retired, v.segments[0]).wiped().offset; base < v.start {
+		if base := cmp.Or(v.retired, v.segments[0]).wiped().Offset; base < v.start {
 			dead[group] = DeadRange{base, v.start}
 		}
 	}
@@ -85,15 +86,15 @@ type eraseProgress struct {
 	below     protocol.Offset // the log start in the last such State that is durable
 	unclaimed protocol.Offset // that State has no shared range below this offset
 	zeroed    SegmentPosition // how far step 4 has come
-	of        *erasure        // which zeroed refers to
+	of        *format.Erasure // which zeroed refers to
 }
 
 // noteErasable tells the first segment of a durable State.
-func (s *Segment) noteErasable(durable *state) {
-	if durable.shared.erased && durable.first == s.base && s.erasureAnnounced {
-		s.erase.below, s.erase.unclaimed = durable.start, durable.end
-		if len(durable.shared.ranges) > 0 {
-			s.erase.unclaimed = durable.shared.ranges[0].base
+func (s *Segment) noteErasable(durable *format.State) {
+	if durable.Shared.Erased && durable.First == s.base && s.erasureAnnounced {
+		s.erase.below, s.erase.unclaimed = durable.Start, durable.End
+		if len(durable.Shared.Ranges) > 0 {
+			s.erase.unclaimed = durable.Shared.Ranges[0].Base
 		}
 	}
 }
@@ -113,8 +114,8 @@ func (e *eraser) run(limit int64) error {
 		return err
 	}
 	hole := e.segment.erased.Load()
-	if hole == nil || !hole.pending {
-		if below <= e.segment.wiped().offset {
+	if hole == nil || !hole.Pending {
+		if below <= e.segment.wiped().Offset {
 			return nil
 		}
 		if hole, err = e.begin(below); err != nil {
@@ -151,7 +152,7 @@ func (e *eraser) announce() (below protocol.Offset, err error) {
 	l, s := e.log, e.segment
 	err = e.locked(func() error {
 		e.checkpoint = len(l.local.retired) > 0
-		switch wiped := s.wiped().offset; {
+		switch wiped := s.wiped().Offset; {
 		case l.start <= wiped, !e.allowed && e.checkpoint:
 		case !e.allowed && !s.erasureAnnounced:
 			return fmt.Errorf("%w until all nodes run this version", ErrErasureWaits)
@@ -166,7 +167,7 @@ func (e *eraser) announce() (below protocol.Offset, err error) {
 }
 
 // begin is step 2.
-func (e *eraser) begin(below protocol.Offset) (*erasure, error) {
+func (e *eraser) begin(below protocol.Offset) (*format.Erasure, error) {
 	f, s, first := e.log.files, e.segment, e.log.View().span(0)
 	if first.Segment != s {
 		return nil, errReplaced
@@ -178,8 +179,8 @@ func (e *eraser) begin(below protocol.Offset) (*erasure, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := hole.encode(rest)
-	temporary, err := f.stage(fileName(s.base, suffixErased), data, true)
+	data := hole.Encode(rest)
+	temporary, err := f.stage(format.FileName(s.base, format.SuffixErased), data, true)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +188,7 @@ func (e *eraser) begin(below protocol.Offset) (*erasure, error) {
 	err = e.locked(func() error {
 		s.opening.Lock()
 		defer s.opening.Unlock()
-		err := f.whileOwner(func() error { return f.fs.Rename(temporary, s.name(suffixErased)) })
+		err := f.whileOwner(func() error { return f.fs.Rename(temporary, s.name(format.SuffixErased)) })
 		if err == nil {
 			f.named.Add(1)
 			s.setErased(hole)
@@ -210,7 +211,7 @@ func (f *files) awaitSwap() error {
 	}
 	f.noting.Lock()
 	defer f.noting.Unlock()
-	if f.noted != nil && f.noted.swap != nil {
+	if f.noted != nil && f.noted.Swap != nil {
 		return fmt.Errorf("%w for a compaction", ErrErasureWaits)
 	}
 	return nil
@@ -218,31 +219,31 @@ func (f *files) awaitSwap() error {
 
 // planErasure returns the erasure of the records below an offset, and the rest of the batch that it cuts, if
 // any. If that batch is unreadable, the erasure ends before it.
-func (sp *span) planErasure(below protocol.Offset) (*erasure, batch.Batch, error) {
+func (sp *span) planErasure(below protocol.Offset) (*format.Erasure, batch.Batch, error) {
 	before, cut, err := sp.loadErased()
 	if err != nil {
 		return nil, nil, err
 	}
-	hole := &erasure{start: below, wiped: sp.wiped(), pending: true}
-	if before != nil && below < before.end.offset {
-		hole.cut, hole.end = before.cut, before.end
+	hole := &format.Erasure{Start: below, Wiped: sp.wiped(), Pending: true}
+	if before != nil && below < before.End.Offset {
+		hole.Cut, hole.End = before.Cut, before.End
 		rest, err := cut.From(below)
 		return hole, rest, err
 	}
-	if hole.cut, cut, err = sp.batchCutBy(below); hole.cut.offset == protocol.NoOffset {
+	if hole.Cut, cut, err = sp.batchCutBy(below); hole.Cut.Offset == protocol.NoOffset {
 		return nil, nil, err
 	}
 	var rest batch.Batch
-	if hole.end = hole.cut; cut != nil {
+	if hole.End = hole.Cut; cut != nil {
 		rest, err = cut.From(below)
 	}
 	switch {
-	case err != nil && (hole.cut.offset <= hole.wiped.offset || before != nil && hole.cut == before.end):
-		return nil, nil, fmt.Errorf("the log starts inside the batch at offset %d: %w", hole.cut.offset, err)
+	case err != nil && (hole.Cut.Offset <= hole.Wiped.Offset || before != nil && hole.Cut == before.End):
+		return nil, nil, fmt.Errorf("the log starts inside the batch at offset %d: %w", hole.Cut.Offset, err)
 	case err != nil:
-		hole.start = hole.cut.offset
+		hole.Start = hole.Cut.Offset
 	case cut != nil && rest.Count() < cut.Count():
-		hole.end = boundary{cut.NextOffset(), hole.cut.position + int64(len(cut))}
+		hole.End = format.Boundary{Offset: cut.NextOffset(), Position: hole.Cut.Position + int64(len(cut))}
 		return hole, rest, nil
 	}
 	return hole, nil, nil
@@ -250,20 +251,20 @@ func (sp *span) planErasure(below protocol.Offset) (*erasure, batch.Batch, error
 
 // batchCutBy returns where the batch with an offset begins, or NoOffset if that is unknown. It returns the
 // batch too if it has lower offsets.
-func (sp *span) batchCutBy(offset protocol.Offset) (boundary, batch.Batch, error) {
+func (sp *span) batchCutBy(offset protocol.Offset) (format.Boundary, batch.Batch, error) {
 	if offset >= sp.end {
-		return boundary{sp.end, sp.size}, nil, nil
+		return format.Boundary{Offset: sp.end, Position: sp.size}, nil, nil
 	}
 	h, err := sp.acquire()
 	if err != nil {
-		return boundary{offset: protocol.NoOffset}, nil, err
+		return format.Boundary{Offset: protocol.NoOffset}, nil, err
 	}
 	defer h.release()
 	found, err := sp.locate(h.file, offset)
 	if found.size == 0 {
-		return boundary{offset: protocol.NoOffset}, nil, err
+		return format.Boundary{Offset: protocol.NoOffset}, nil, err
 	}
-	begin := boundary{found.base, found.at}
+	begin := format.Boundary{Offset: found.base, Position: found.at}
 	if found.base == offset {
 		return begin, nil, nil
 	}
@@ -274,14 +275,14 @@ func (sp *span) batchCutBy(offset protocol.Offset) (boundary, batch.Batch, error
 	n, _ := h.file.ReadAt(cut, found.at) // examine reports a read error.
 	header, ok := batch.PeekHeader(cut[:n])
 	if !ok || header.Size != n || header.BaseOffset != found.base || !cut.VerifyCRC() ||
-		header.LastOffset >= sp.view.start && header.LeaderEpoch != sp.view.epochs.at(sp.view.start) {
+		header.LastOffset >= sp.view.start && header.LeaderEpoch != sp.view.epochs.At(sp.view.start) {
 		return begin, nil, sp.examine(h.file, found.at, sp.corrupt(found.at, "the batch is damaged"))
 	}
 	return begin, cut, nil
 }
 
 // wipe is steps 3 and 4. It reports whether they are complete.
-func (e *eraser) wipe(hole *erasure, limit int64) (done bool, err error) {
+func (e *eraser) wipe(hole *format.Erasure, limit int64) (done bool, err error) {
 	f, s := e.log.files, e.segment
 	var file vfs.File
 	var from SegmentPosition
@@ -290,12 +291,12 @@ func (e *eraser) wipe(hole *erasure, limit int64) (done bool, err error) {
 	}
 	err = e.locked(func() (err error) {
 		if p := &s.erase; p.of != hole || s.divergedAtZeroing != s.diverged {
-			p.of, s.divergedAtZeroing, p.zeroed = hole, s.diverged, hole.wiped.position
+			p.of, s.divergedAtZeroing, p.zeroed = hole, s.diverged, hole.Wiped.Position
 		}
-		if from = s.erase.zeroed; from >= hole.end.position {
+		if from = s.erase.zeroed; from >= hole.End.Position {
 			return nil
 		}
-		if !f.readers.exclude(f, hole.end.offset) {
+		if !f.readers.exclude(f, hole.End.Offset) {
 			return fmt.Errorf("%w for a reader of the records", ErrErasureWaits)
 		}
 		file, err = f.fs.OpenReadWrite(s.Name()) // The cached descriptor may be read-only.
@@ -308,7 +309,7 @@ func (e *eraser) wipe(hole *erasure, limit int64) (done bool, err error) {
 	if err := file.Sync(); err != nil { // Dirty pages would count as in use.
 		return false, f.fail(err)
 	}
-	reached, work, err := vfs.Zero(file, from, hole.end.position, limit)
+	reached, work, err := vfs.Zero(file, from, hole.End.Position, limit)
 	if e.bytes += work; errors.Is(err, vfs.ErrPagesInUse) {
 		err = fmt.Errorf("%w for a client that has not read them from its socket", ErrErasureWaits)
 	}
@@ -318,19 +319,19 @@ func (e *eraser) wipe(hole *erasure, limit int64) (done bool, err error) {
 	if err := file.Sync(); err != nil {
 		return false, f.fail(err)
 	}
-	return reached == hole.end.position, e.locked(func() error {
+	return reached == hole.End.Position, e.locked(func() error {
 		s.erase.zeroed = reached
 		return nil
 	})
 }
 
 // dropRanges is step 3. It is a Sort that copies nothing but a last zero, which gives the file its length.
-func (e *eraser) dropRanges(hole *erasure) error {
+func (e *eraser) dropRanges(hole *format.Erasure) error {
 	s := e.segment
-	if ranges := s.sharedRanges(); len(ranges) == 0 || ranges[0].from >= hole.end.position {
+	if ranges := s.sharedRanges(); len(ranges) == 0 || ranges[0].From >= hole.End.Position {
 		return nil
 	}
-	c := sortedCopy{sharedRange: sharedRange{next: hole.end.offset, to: hole.end.position}, segment: s}
+	c := sortedCopy{SharedRange: format.SharedRange{Next: hole.End.Offset, To: hole.End.Position}, segment: s}
 	err := e.locked(func() (err error) {
 		c.diverged = s.diverged
 		c.file, err = s.acquireForAppend()
@@ -343,8 +344,8 @@ func (e *eraser) dropRanges(hole *erasure) error {
 	defer sort.Close()
 	err = s.write(c.file, func() error {
 		size, err := c.file.file.Size()
-		if err == nil && size < c.to {
-			_, err = c.file.file.WriteAt([]byte{0}, c.to-1)
+		if err == nil && size < c.To {
+			_, err = c.file.file.WriteAt([]byte{0}, c.To-1)
 		}
 		return err
 	})
@@ -355,18 +356,18 @@ func (e *eraser) dropRanges(hole *erasure) error {
 }
 
 // complete is steps 5 and 6.
-func (e *eraser) complete(hole *erasure) error {
+func (e *eraser) complete(hole *format.Erasure) error {
 	s := e.segment
 	var file vfs.File
 	err := e.locked(func() (err error) {
-		if s.erase.unclaimed < hole.end.offset || s.divergedAtZeroing != s.diverged {
+		if s.erase.unclaimed < hole.End.Offset || s.divergedAtZeroing != s.diverged {
 			return errNeedsCheckpoint
 		}
-		file, err = s.files.fs.OpenReadWrite(s.name(suffixErased))
+		file, err = s.files.fs.OpenReadWrite(s.name(format.SuffixErased))
 		return err
 	})
 	if err == nil {
-		if _, err = file.WriteAt([]byte{1}, erasedHeaderBytes+hole.restBytes); err == nil {
+		if _, err = file.WriteAt([]byte{1}, format.ErasedHeaderBytes+hole.RestBytes); err == nil {
 			err = file.Sync()
 		}
 		_ = file.Close() // It was synced.
@@ -377,6 +378,6 @@ func (e *eraser) complete(hole *erasure) error {
 	}
 	s.opening.Lock()
 	defer s.opening.Unlock()
-	s.erased.CompareAndSwap(hole, hole.completed())
+	s.erased.CompareAndSwap(hole, hole.Completed())
 	return nil
 }

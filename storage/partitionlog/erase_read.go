@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -74,15 +75,15 @@ func (v *View) read(q query) (region Region, err error) {
 	}()
 	for !held.excludes(sp.files, from) {
 		hole := sp.erased.Load()
-		if hole != nil && from < hole.stored().end.offset {
+		if hole != nil && from < hole.Stored().End.Offset {
 			var rest batch.Batch
 			if hole, rest, err = sp.loadErased(); err != nil {
 				return Region{}, err
 			}
-			if from < hole.start {
+			if from < hole.Start {
 				return Region{}, ErrOffsetOutOfRange
 			}
-			if from < hole.end.offset {
+			if from < hole.End.Offset {
 				return sp.cutRegion(hole, rest, q), nil
 			}
 		}
@@ -100,14 +101,14 @@ func (v *View) read(q query) (region Region, err error) {
 }
 
 // cutRegion returns the rest of the cut batch, placed so that it ends with the hole.
-func (sp *span) cutRegion(hole *erasure, rest batch.Batch, q query) Region {
+func (sp *span) cutRegion(hole *format.Erasure, rest batch.Batch, q query) Region {
 	if len(rest) > q.maxBytes && !q.atLeastOne {
 		return Region{}
 	}
-	region := Region{Segment: sp.Segment, Position: hole.end.position - hole.restBytes, Length: hole.restBytes}
+	region := Region{Segment: sp.Segment, Position: hole.End.Position - hole.RestBytes, Length: hole.RestBytes}
 	region.relative = int32(rest.BaseOffset() - sp.base)
-	if q.to > hole.end.offset {
-		region.Omitted = max(0, min(int64(q.maxBytes-len(rest)), sp.size-hole.end.position))
+	if q.to > hole.End.Offset {
+		region.Omitted = max(0, min(int64(q.maxBytes-len(rest)), sp.size-hole.End.Position))
 	}
 	region.handle = new(handle).init(&cutFile{rest: rest, position: region.Position})
 	return region
@@ -134,34 +135,34 @@ func (*cutFile) Close() error { return nil }
 // inHole reports whether the byte at a position is erased, or about to be.
 func (s *Segment) inHole(position SegmentPosition) bool {
 	hole := s.erased.Load()
-	return hole != nil && position < hole.end.position
+	return hole != nil && position < hole.End.Position
 }
 
 // holeHeader returns one header for the rest of the hole, so that walks step over it. Except for its base
 // offset and its size, it is that of the cut batch, which is verified on the way.
-func (sp *span) holeHeader(r *scanner, at SegmentPosition, want protocol.Offset) (h batch.Header, err error) {
+func (sp *span) holeHeader(r *format.Scanner, at SegmentPosition, want protocol.Offset) (h batch.Header, err error) {
 	hole, rest := sp.erased.Load(), batch.Batch(nil)
-	if r.unreadable = nil; !r.headersOnly {
+	if r.Unreadable = nil; !r.HeadersOnly {
 		if hole, rest, err = sp.loadErased(); err != nil {
 			return h, err
 		}
 	}
 	switch {
-	case at >= hole.end.position:
+	case at >= hole.End.Position:
 		return sp.header(r, at, want)
-	case hole.end.position > sp.size:
+	case hole.End.Position > sp.size:
 		return h, ErrOffsetOutOfRange
 	case rest == nil:
 		rest = sp.filler(hole)
 	}
 	h = rest.Header()
-	h.BaseOffset, h.LastOffset, h.Size = max(want, sp.base), hole.end.offset-1, int(hole.end.position-at)
+	h.BaseOffset, h.LastOffset, h.Size = max(want, sp.base), hole.End.Offset-1, int(hole.End.Position-at)
 	return h, nil
 }
 
 // filler returns a batch without records for the offsets before the cut batch, and for one at least.
-func (sp *span) filler(hole *erasure) batch.Batch {
-	return batch.Filler(sp.base, max(sp.base, hole.cut.offset-1), max(0, sp.view.epochs.at(sp.view.start)))
+func (sp *span) filler(hole *format.Erasure) batch.Batch {
+	return batch.Filler(sp.base, max(sp.base, hole.Cut.Offset-1), max(0, sp.view.epochs.At(sp.view.start)))
 }
 
 // readHole returns the batches that stand for the hole: a filler, and then the rest of the cut batch.
@@ -170,13 +171,13 @@ func (r *batchReader) readHole() (batch.Batch, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.at >= hole.end.position {
+	if r.at >= hole.End.Position {
 		return r.read()
 	}
-	next := hole.end
-	if r.at < hole.cut.position {
-		rest, next = r.sp.filler(hole), hole.cut
+	next := hole.End
+	if r.at < hole.Cut.Position {
+		rest, next = r.sp.filler(hole), hole.Cut
 	}
-	r.at, r.want, r.used, r.buffer = next.position, next.offset, 0, r.buffer[:0]
+	r.at, r.want, r.used, r.buffer = next.Position, next.Offset, 0, r.buffer[:0]
 	return rest, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -25,9 +26,9 @@ func fromOffset(batches []batch.Batch, offset protocol.Offset) (rest []batch.Bat
 
 func (r *modelReplica) erase() error {
 	_, _, err := r.shared.Erase(r.group, 1+r.rng.Int64N(60))
-	if hole := r.log.local.segments[0].erased.Load(); hole != nil && !hole.pending {
+	if hole := r.log.local.segments[0].erased.Load(); hole != nil && !hole.Pending {
 		r.count("erased", true)
-		r.count("cut", hole.restBytes > 0)
+		r.count("cut", hole.RestBytes > 0)
 	}
 	if damage := r.shared.Damage(); len(damage) > 0 {
 		return damage[0].Err
@@ -111,7 +112,7 @@ func TestTrimmedRecordsLeaveTheFilesAndTheClaims(t *testing.T) {
 		for _, start := range []protocol.Offset{2, 3, 5, 20, 57, 58, 131, 199} {
 			must(t, errors.Join(r.log.AdvanceStart(start), r.eraseAll()))
 			r.wantErasedBelow(start)
-			_ = r.disk.Remove(r.log.local.segments[0].name(suffixIndex))
+			_ = r.disk.Remove(r.log.local.segments[0].name(format.SuffixIndex))
 			if must(t, r.crash()); len(r.shared.DeadBytes()) > 0 {
 				t.Fatalf("a restart repeats the erasure below %d", start)
 			}
@@ -119,7 +120,7 @@ func TestTrimmedRecordsLeaveTheFilesAndTheClaims(t *testing.T) {
 		}
 		r.sortAll()
 		must(t, r.shared.RemoveHole(r.group, func() error { r.checkpointNow(); return nil }))
-		if r.wantErasedBelow(199); checkpoint(t, r.log)[0] > stateVersionShared {
+		if r.wantErasedBelow(199); checkpoint(t, r.log)[0] > format.StateVersionShared {
 			t.Error("earlier versions cannot open the rewritten log")
 		}
 	}
@@ -128,7 +129,7 @@ func TestTrimmedRecordsLeaveTheFilesAndTheClaims(t *testing.T) {
 func TestErasureFreesSpaceAndCopiesNoLiveBatch(t *testing.T) {
 	r, written := markedLog(t, batch.NoCompression, 0, true), 0
 	r.beforeChange = func(op vfs.Op) {
-		if op.Kind == vfs.OpWrite && strings.Contains(op.Name, suffixLog) {
+		if op.Kind == vfs.OpWrite && strings.Contains(op.Name, format.SuffixLog) {
 			written += op.Length
 		}
 	}
@@ -166,7 +167,7 @@ func TestErasureWaitsForTheUpgradeAndForRegionsOfAnEarlierLog(t *testing.T) {
 	old := r.log.View()
 	region, err := old.Read(7, 1, true)
 	must(t, errors.Join(err, r.log.AdvanceStart(7)))
-	if err := r.eraseAll(); !errors.Is(err, ErrErasureWaits) || r.log.local.captureShared().erased {
+	if err := r.eraseAll(); !errors.Is(err, ErrErasureWaits) || r.log.local.captureShared().Erased {
 		t.Fatalf("got %v before the upgrade", err)
 	}
 	r.checkpointNow()
@@ -210,7 +211,7 @@ func TestReadersRaceWithErasure(t *testing.T) {
 func TestDamagedRestOfACutBatchIsRepairedAndErasedAgain(t *testing.T) {
 	r := markedLog(t, batch.NoCompression, 0, true)
 	must(t, errors.Join(r.log.AdvanceStart(57), r.eraseAll()))
-	must(t, r.disk.FlipBit(r.log.local.last().name(suffixErased), erasedHeaderBytes+70, 1))
+	must(t, r.disk.FlipBit(r.log.local.last().name(format.SuffixErased), format.ErasedHeaderBytes+70, 1))
 	_, err := r.log.View().Read(57, 1, true)
 	damage := r.shared.Damage()
 	if err == nil || len(damage) != 1 || damage[0].Base != 55 || damage[0].Next != 60 {

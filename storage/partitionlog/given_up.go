@@ -1,13 +1,13 @@
 package partitionlog
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -23,33 +23,10 @@ import (
 //
 //	| version 1 | (base i64, next i64)... | CRC-32C |    big endian
 
-const (
-	givenUpVersion  = 1
-	maxGivenUpBytes = 16 << 20
-)
-
-type offsetRange struct{ Base, Next protocol.Offset }
-
-func encodeGivenUp(ranges []offsetRange) []byte {
-	data, _ := binary.Append([]byte{givenUpVersion}, binary.BigEndian, ranges) // They have a fixed size.
-	return withChecksum(data)
-}
-
-// readGivenUp returns the ranges of a file. A damaged one stands for the whole log.
-func readGivenUp(fs vfs.FS, name string, whole offsetRange) []offsetRange {
-	data, _ := vfs.ReadFile(fs, name, maxGivenUpBytes) // A failed read fails the comparison below.
-	ranges := make([]offsetRange, len(data)/binary.Size(offsetRange{}))
-	if _, err := binary.Decode(data[min(1, len(data)):], binary.BigEndian, ranges); err != nil ||
-		!slices.Equal(data, encodeGivenUp(ranges)) {
-		return []offsetRange{whole}
-	}
-	return ranges
-}
-
 // doubtGivenUp lists the ranges of a log that has just been registered.
 func (o *opening) doubtGivenUp() {
 	l, s := o.log, o.log.files.shared
-	if s == nil || !o.named[nameGivenUp] {
+	if s == nil || !o.named[format.NameGivenUp] {
 		return
 	}
 	var doubts []*Doubt
@@ -68,13 +45,13 @@ func (o *opening) doubtGivenUp() {
 
 // loadGivenUp closes the listed ranges to readers.
 func (o *opening) loadGivenUp() {
-	if f := o.log.files; f.shared != nil && o.named[nameGivenUp] {
-		f.setGivenUp(readGivenUp(f.fs, f.path(nameGivenUp), offsetRange{o.state.start, o.state.end}))
+	if f := o.log.files; f.shared != nil && o.named[format.NameGivenUp] {
+		f.setGivenUp(format.ReadGivenUp(f.fs, f.path(format.NameGivenUp), format.OffsetRange{Base: o.state.Start, Next: o.state.End}))
 	}
 }
 
 // givenUp returns the ranges that are not confirmed. It takes no lock on a shard that has none.
-func (f *files) givenUp() []offsetRange {
+func (f *files) givenUp() []format.OffsetRange {
 	s := f.shared
 	if s == nil || !s.hasGivenUp.Load() {
 		return nil
@@ -84,7 +61,7 @@ func (f *files) givenUp() []offsetRange {
 	return s.givenUp[f]
 }
 
-func (f *files) setGivenUp(ranges []offsetRange) {
+func (f *files) setGivenUp(ranges []format.OffsetRange) {
 	s := f.shared
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,11 +96,11 @@ func (s *Shared) AllowCopies(d *Doubt, from protocol.Offset) {
 	d.mayCopy, d.copyFrom = true, from
 }
 
-func (s *Shared) mayCopy(group wal.GroupID, r offsetRange, from protocol.Offset) bool {
+func (s *Shared) mayCopy(group wal.GroupID, r format.OffsetRange, from protocol.Offset) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.ContainsFunc(s.doubts[group], func(d *Doubt) bool {
-		return d.mayCopy && max(from, r.Base) >= d.copyFrom && r == offsetRange{d.Base, d.Next}
+		return d.mayCopy && max(from, r.Base) >= d.copyFrom && r == format.OffsetRange{Base: d.Base, Next: d.Next}
 	})
 }
 
@@ -142,13 +119,13 @@ func (s *Shared) ConfirmLoss(d *Doubt) error {
 	if !f.owner() {
 		return ErrClosed
 	}
-	rest := slices.DeleteFunc(slices.Clone(f.givenUp()), func(r offsetRange) bool {
-		return r == offsetRange{d.Base, d.Next}
+	rest := slices.DeleteFunc(slices.Clone(f.givenUp()), func(r format.OffsetRange) bool {
+		return r == format.OffsetRange{Base: d.Base, Next: d.Next}
 	})
 	var err error
 	if len(rest) > 0 {
-		err = vfs.WriteFileSync(f.fs, f.path(nameGivenUp), encodeGivenUp(rest))
-	} else if err = f.fs.Remove(f.path(nameGivenUp)); err == nil || vfs.IsNotExist(err) {
+		err = vfs.WriteFileSync(f.fs, f.path(format.NameGivenUp), format.EncodeGivenUp(rest))
+	} else if err = f.fs.Remove(f.path(format.NameGivenUp)); err == nil || vfs.IsNotExist(err) {
 		err = f.fs.SyncDir(f.dir)
 	}
 	if err != nil {

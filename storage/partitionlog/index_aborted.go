@@ -1,56 +1,12 @@
 package partitionlog
 
 import (
-	"encoding/binary"
 	"errors"
-	"sort"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
-
-// abortedEntrySize is the size of an entry of Kafka's transaction index.
-const abortedEntrySize = 34
-
-// abortedIndex holds the entries of a .txnindex file in the file's own form. There is one for each
-// transaction whose abort marker lies in the segment, in the order of the markers:
-//
-//	 0  version             int16  0
-//	 2  producer id         int64
-//	10  first offset        int64  of the transaction, which may lie in an earlier segment
-//	18  last offset         int64  of the marker
-//	26  last stable offset  int64  of the log when the marker was there
-//
-// It only ever grows at its end, so a shorter slice of it may be read while the owner appends.
-type abortedIndex []byte
-
-// abortedEntry is one entry.
-type abortedEntry struct {
-	producer    int64
-	first, last protocol.Offset
-	stable      protocol.Offset
-}
-
-func (x abortedIndex) entries() int { return len(x) / abortedEntrySize }
-
-func (x abortedIndex) entry(i int) abortedEntry {
-	data := x[i*abortedEntrySize:]
-	offset := func(at int) protocol.Offset { return protocol.Offset(binary.BigEndian.Uint64(data[at:])) }
-	return abortedEntry{int64(binary.BigEndian.Uint64(data[2:])), offset(10), offset(18), offset(26)}
-}
-
-func (x abortedIndex) with(e abortedEntry) abortedIndex {
-	x = binary.BigEndian.AppendUint16(x, 0)
-	for _, value := range [...]int64{e.producer, int64(e.first), int64(e.last), int64(e.stable)} {
-		x = binary.BigEndian.AppendUint64(x, uint64(value))
-	}
-	return x
-}
-
-// reaching returns the number of the first entry whose marker is at or after an offset.
-func (x abortedIndex) reaching(offset protocol.Offset) int {
-	return sort.Search(x.entries(), func(i int) bool { return x.entry(i).last >= offset })
-}
 
 // AbortedTransaction is the part of the log that a reader of committed records has to skip: the records of
 // the producer from the offset on, up to its abort marker.
@@ -83,7 +39,7 @@ func (v *View) Aborted(from protocol.Offset, r Region) ([]AbortedTransaction, er
 
 func (v *View) aborted(from protocol.Offset, r Region) (found []AbortedTransaction, err error) {
 	err = v.eachAborted(from, func() (protocol.Offset, error) { return v.upperBound(from, r) },
-		func(e abortedEntry) { found = append(found, AbortedTransaction{e.producer, e.first}) })
+		func(e format.AbortedEntry) { found = append(found, AbortedTransaction{e.Producer, e.First}) })
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +49,7 @@ func (v *View) aborted(from protocol.Offset, r Region) (found []AbortedTransacti
 // eachAborted calls fn for the aborted transactions that reach into the local records from one offset to
 // another. That one is asked for only if there are any.
 func (v *View) eachAborted(
-	from protocol.Offset, end func() (protocol.Offset, error), fn func(abortedEntry),
+	from protocol.Offset, end func() (protocol.Offset, error), fn func(format.AbortedEntry),
 ) (err error) {
 	if from < v.start || from >= v.end {
 		return ErrOffsetOutOfRange
@@ -115,12 +71,12 @@ func (v *View) eachAborted(
 		if err != nil {
 			return err
 		}
-		for n := x.aborted.reaching(from); n < x.aborted.entries(); n++ {
-			e := x.aborted.entry(n)
-			if e.first < to {
+		for n := x.Aborted.Reaching(from); n < x.Aborted.Entries(); n++ {
+			e := x.Aborted.Entry(n)
+			if e.First < to {
 				fn(e)
 			}
-			if e.stable >= to {
+			if e.Stable >= to {
 				return nil
 			}
 		}
@@ -131,12 +87,12 @@ func (v *View) eachAborted(
 // aborts reports whether the segment holds the end of an aborted transaction.
 func (sp *span) aborts() (bool, error) {
 	if sp.active {
-		return sp.view.active.mark.abortedEntries > 0, nil
+		return sp.view.active.mark.AbortedEntries > 0, nil
 	}
 	if _, err := sp.summary(); err != nil {
 		return false, err
 	}
-	return sp.info.Load().mark.abortedEntries > 0, nil
+	return sp.info.Load().Mark.AbortedEntries > 0, nil
 }
 
 // upperBound returns an offset that is above those of all batches in a region.
@@ -152,27 +108,27 @@ func (v *View) upperBound(from protocol.Offset, r Region) (protocol.Offset, erro
 	if err != nil {
 		return 0, err
 	}
-	if next := x.offsets.floorPosition(r.Position+r.Length-1) + 1; next < x.offsets.entries() {
-		return sp.base + protocol.Offset(x.offsets.relative(next)) + 1, nil
+	if next := x.Offsets.FloorPosition(r.Position+r.Length-1) + 1; next < x.Offsets.Entries() {
+		return sp.base + protocol.Offset(x.Offsets.Relative(next)) + 1, nil
 	}
 	return sp.end, nil
 }
 
 // storedAborted returns the entries of a segment if it is known to have none, or if its file is intact.
-func (sp *span) storedAborted() (abortedIndex, bool) {
+func (sp *span) storedAborted() (format.AbortedIndex, bool) {
 	mark := sp.view.active.mark
 	if !sp.active {
 		info := sp.info.Load()
-		if mark = info.mark; !info.known {
+		if mark = info.Mark; !info.Known {
 			return nil, false
 		}
 	}
-	return sp.readIndex(indexFile{suffixTxn, int(mark.abortedEntries) * abortedEntrySize, mark.abortedCRC})
+	return sp.readIndex(format.IndexFile{Suffix: format.SuffixTxn, Size: int(mark.AbortedEntries) * format.AbortedEntrySize, CRC: mark.AbortedCRC})
 }
 
 // scanAborted finds the entries of the segment out of the log itself. A transaction may have begun in an
 // earlier segment, so it goes over all of them.
-func (sp *span) scanAborted() (abortedIndex, error) {
+func (sp *span) scanAborted() (format.AbortedIndex, error) {
 	v := sp.view
 	scan, err := v.scanBelow(sp.base)
 	for newer := v.newer(err); newer != nil; newer = v.newer(err) {
@@ -207,8 +163,8 @@ func (v *View) scanBelow(base protocol.Offset) (scan abortedScan, err error) {
 
 // abortedScan follows the transactions of a log.
 type abortedScan struct {
-	open  openTransactions
-	found abortedIndex
+	open  format.OpenTransactions
+	found format.AbortedIndex
 }
 
 func (a *abortedScan) segment(sp *span) error {
@@ -217,26 +173,26 @@ func (a *abortedScan) segment(sp *span) error {
 		return err
 	}
 	defer file.release()
-	r := sp.scan(file.file, scanBufferSize)
-	defer r.close()
+	r := sp.scan(file.file, format.ScanBufferSize)
+	defer r.Close()
 	return sp.walk(&r, nil, -1, func(h *batch.Header, at SegmentPosition) (bool, error) {
-		if r.unreadable != nil && h.LastOffset < sp.view.start {
+		if r.Unreadable != nil && h.LastOffset < sp.view.start {
 			a.open = nil // as after a segment that retention has removed
 			return true, nil
 		}
-		if r.unreadable != nil {
-			return false, r.unreadable // it may begin or end a transaction
+		if r.Unreadable != nil {
+			return false, r.Unreadable // it may begin or end a transaction
 		}
 		if !h.IsTransactional() {
 			return true, nil
 		}
-		kind := markerNone
-		if h.IsControl() && h.Size <= scanBufferSize {
-			data, err := r.bytes(at, h.Size)
+		kind := format.MarkerNone
+		if h.IsControl() && h.Size <= format.ScanBufferSize {
+			data, err := r.Bytes(at, h.Size)
 			if err != nil {
 				return false, sp.damaged(at, err)
 			}
-			kind = markerOf(batch.Batch(data))
+			kind = format.MarkerOf(batch.Batch(data))
 		}
 		a.take(h, kind)
 		return true, nil
@@ -245,7 +201,7 @@ func (a *abortedScan) segment(sp *span) error {
 
 // take goes over one transactional batch.
 func (a *abortedScan) take(h *batch.Header, kind int16) {
-	if e, aborted := a.open.follow(h, kind); aborted {
-		a.found = a.found.with(e)
+	if e, aborted := a.open.Follow(h, kind); aborted {
+		a.found = a.found.With(e)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -12,7 +13,7 @@ import (
 // cause, and nothing of it is written to a file.
 type partialIndexError struct {
 	error
-	indexes
+	format.Indexes
 	repairs uint64          // files.repairs before the scan
 	start   protocol.Offset // of the log
 }
@@ -21,26 +22,26 @@ type partialIndexError struct {
 func (e *partialIndexError) Unwrap() error { return e.error }
 
 // searchIndexes is indexes for callers that do not need the aborted transactions.
-func (sp *span) searchIndexes() (indexes, error) {
+func (sp *span) searchIndexes() (format.Indexes, error) {
 	x, err := sp.indexes()
 	if partial, is := errors.AsType[*partialIndexError](err); is {
-		return partial.indexes, nil
+		return partial.Indexes, nil
 	}
 	return x, err
 }
 
 // rebuildUnlessDamaged is rebuild, but returns a *partialIndexError for damage, and does not scan again then.
-func (sp *span) rebuildUnlessDamaged() (indexBuilder, error) {
+func (sp *span) rebuildUnlessDamaged() (format.IndexBuilder, error) {
 	repairs, start := sp.files.repairs.Load(), sp.view.start
 	if known := sp.partial; known != nil && known.repairs == repairs && known.start >= start {
-		return indexBuilder{}, known
+		return format.IndexBuilder{}, known
 	}
 	sp.partial = nil
 	b, err := sp.rebuild(int(sp.files.indexInterval.Load()))
-	if !isDamage(err) || b.size < sp.size {
+	if !isDamage(err) || b.Size < sp.size {
 		return b, err
 	}
-	partial := &partialIndexError{err, indexes{offsets: b.offsets, times: b.times}, repairs, start}
+	partial := &partialIndexError{err, format.Indexes{Offsets: b.Offsets, Times: b.Times}, repairs, start}
 	if sp.files.shared != nil { // Other logs get no repairs.
 		sp.partial = partial
 	}
@@ -82,14 +83,14 @@ func (l *Log) reindex(s *Segment) {
 	if err != nil {
 		return
 	}
-	b.aborted = old.aborted
+	b.Aborted = old.Aborted
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s.loading.Lock()
 	defer s.loading.Unlock()
-	b.current, b.size = b.mark(), sp.size
-	s.pinIndex(b.indexes, b.current)
-	s.info.Store(new(b.sealed()))
+	b.Current, b.Size = b.Mark(), sp.size
+	s.pinIndex(b.Indexes, b.Current)
+	s.info.Store(new(b.Sealed()))
 	s.rewriteIndex.Store(true)
 	l.files.manifestWanted.Add(1)
 }

@@ -3,50 +3,51 @@ package partitionlog
 import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // indexes returns the indexes of the segment: those in memory, else those of the files if their checksums
 // match, else the result of a scan of the segment. So a damaged index file costs only time.
-func (sp *span) indexes() (indexes, error) {
+func (sp *span) indexes() (format.Indexes, error) {
 	mark := sp.view.active.mark
 	if sp.active {
 		if sp.view.active.whole() {
 			return sp.view.active.index, nil
 		}
 	} else {
-		mark = sp.info.Load().mark
+		mark = sp.info.Load().Mark
 	}
 	x, err := sp.load(mark)
 	if err != nil {
-		return indexes{}, err
+		return format.Indexes{}, err
 	}
-	return x.indexes, nil
+	return x.Indexes, nil
 }
 
 // summary returns the largest timestamp of the segment and the last offset of the first batch that has it.
-func (sp *span) summary() (sealedInfo, error) {
+func (sp *span) summary() (format.SealedInfo, error) {
 	if sp.active {
 		a := &sp.view.active
-		return sealedInfo{size: a.size, maxTimestamp: a.maxTimestamp, maxOffset: a.maxOffset, known: true}, nil
+		return format.SealedInfo{Size: a.size, MaxTimestamp: a.maxTimestamp, MaxOffset: a.maxOffset, Known: true}, nil
 	}
-	if info := sp.info.Load(); info.known {
+	if info := sp.info.Load(); info.Known {
 		return *info, nil
 	}
-	if _, err := sp.load(indexMark{}); err != nil {
-		return sealedInfo{}, err
+	if _, err := sp.load(format.IndexMark{}); err != nil {
+		return format.SealedInfo{}, err
 	}
 	return *sp.info.Load(), nil
 }
 
 // load returns the indexes of a segment that the view does not hold in memory.
-func (sp *span) load(mark indexMark) (*loadedIndex, error) {
+func (sp *span) load(mark format.IndexMark) (*loadedIndex, error) {
 	if x := sp.inMemory(mark); x != nil {
 		return x, nil
 	}
 	sp.loading.Lock()
 	defer sp.loading.Unlock()
 	if !sp.active {
-		mark = sp.info.Load().mark // a scan may have found it meanwhile
+		mark = sp.info.Load().Mark // a scan may have found it meanwhile
 	}
 	if x := sp.inMemory(mark); x != nil {
 		return x, nil
@@ -56,8 +57,8 @@ func (sp *span) load(mark indexMark) (*loadedIndex, error) {
 	}
 	x := &loadedIndex{wanted: mark, sinceEntry: -1}
 	read := false
-	if sp.active || sp.info.Load().known {
-		x.indexes, read = sp.readIndexes(mark)
+	if sp.active || sp.info.Load().Known {
+		x.Indexes, read = sp.readIndexes(mark)
 	}
 	if read && sp.active {
 		read = sp.catchUp(x)
@@ -72,13 +73,13 @@ func (sp *span) load(mark indexMark) (*loadedIndex, error) {
 }
 
 // inMemory returns the loaded index if it is long enough for the mark.
-func (sp *span) inMemory(mark indexMark) *loadedIndex {
+func (sp *span) inMemory(mark format.IndexMark) *loadedIndex {
 	x := sp.index.Load()
-	if x == nil || x.wanted.offsetEntries < mark.offsetEntries || x.wanted.timeEntries < mark.timeEntries ||
-		x.wanted.abortedEntries < mark.abortedEntries {
+	if x == nil || x.wanted.OffsetEntries < mark.OffsetEntries || x.wanted.TimeEntries < mark.TimeEntries ||
+		x.wanted.AbortedEntries < mark.AbortedEntries {
 		return nil
 	}
-	if !sp.active && !sp.info.Load().known {
+	if !sp.active && !sp.info.Load().Known {
 		return nil
 	}
 	if !x.pinned() {
@@ -93,12 +94,12 @@ func (sp *span) reconstruct(x *loadedIndex) error {
 	if err != nil {
 		return err
 	}
-	x.indexes, x.sinceEntry = b.indexes, b.sinceEntry
+	x.Indexes, x.sinceEntry = b.Indexes, b.SinceEntry
 	sp.rewriteIndex.Store(true)
 	if !sp.active {
-		x.wanted = b.current
-		b.size = sp.size
-		sp.info.Store(new(b.sealed()))
+		x.wanted = b.Current
+		b.Size = sp.size
+		sp.info.Store(new(b.Sealed()))
 		sp.files.manifestWanted.Add(1)
 	}
 	return nil
@@ -107,33 +108,33 @@ func (sp *span) reconstruct(x *loadedIndex) error {
 // catchUp adds the entries that the index files of the active segment were behind when it was opened
 // (checkpoint_segment.go). It returns false if it finds no intact batch to begin with.
 func (sp *span) catchUp(x *loadedIndex) bool {
-	interval, entries := int(sp.files.indexInterval.Load()), x.offsets.entries()
-	b := newIndexBuilder(sp.base)
-	b.indexes, b.size = x.indexes, x.offsets.reach(int32(entries))
-	if sp.size-b.size <= SegmentPosition(interval) {
+	interval, entries := int(sp.files.indexInterval.Load()), x.Offsets.Entries()
+	b := format.NewIndexBuilder(sp.base)
+	b.Indexes, b.Size = x.Indexes, x.Offsets.Reach(int32(entries))
+	if sp.size-b.Size <= SegmentPosition(interval) {
 		return true
 	}
-	if n := x.times.entries(); n > 0 {
-		b.maxTimestamp, b.maxOffset = x.times.timestamp(n-1), sp.base+protocol.Offset(x.times.relative(n-1))
+	if n := x.Times.Entries(); n > 0 {
+		b.MaxTimestamp, b.MaxOffset = x.Times.Timestamp(n-1), sp.base+protocol.Offset(x.Times.Relative(n-1))
 	}
 	file, err := sp.acquire()
 	if err != nil {
 		return true // whoever wants to read hears of it
 	}
 	defer file.release()
-	r := sp.scan(file.file, scanBufferSize)
-	defer r.close()
-	for want := protocol.NoOffset; b.size < sp.size; {
+	r := sp.scan(file.file, format.ScanBufferSize)
+	defer r.Close()
+	for want := protocol.NoOffset; b.Size < sp.size; {
 		var h batch.Header
-		r.unreadable = nil
-		if shared, ok := sp.sharedBatchAt(b.size); ok {
+		r.Unreadable = nil
+		if shared, ok := sp.sharedBatchAt(b.Size); ok {
 			h = batch.Header{LastOffset: shared.Next - 1, MaxTimestamp: shared.MaxTimestamp, Size: shared.Size}
 		} else if want == protocol.NoOffset {
-			if h, _, err = sp.entry(&r, x.offsets, entries-1); err == nil {
-				err = sp.verifyCRC(&r, b.size, &h)
+			if h, _, err = sp.entry(&r, x.Offsets, entries-1); err == nil {
+				err = sp.verifyCRC(&r, b.Size, &h)
 			}
 		} else {
-			h, err = sp.verified(&r, b.size, want)
+			h, err = sp.verified(&r, b.Size, want)
 		}
 		if isDamage(err) {
 			return false
@@ -141,33 +142,33 @@ func (sp *span) catchUp(x *loadedIndex) bool {
 		if err != nil {
 			break
 		}
-		b.addScanned(&r, &h, interval)
+		addScanned(&b, &r, &h, interval)
 		want = h.NextOffset()
 	}
-	x.indexes = b.indexes
-	x.sinceEntry = int(sp.size - b.offsets.reach(int32(b.offsets.entries())))
+	x.Indexes = b.Indexes
+	x.sinceEntry = int(sp.size - b.Offsets.Reach(int32(b.Offsets.Entries())))
 	return true
 }
 
 // readIndexes reads the index files and compares them with the mark.
-func (s *Segment) readIndexes(mark indexMark) (x indexes, ok bool) {
+func (s *Segment) readIndexes(mark format.IndexMark) (x format.Indexes, ok bool) {
 	var contents [3][]byte
-	for i, file := range mark.files() {
+	for i, file := range mark.Files() {
 		if contents[i], ok = s.readIndex(file); !ok {
 			return x, false
 		}
 	}
-	return indexes{contents[0], contents[1], contents[2]}, true
+	return format.Indexes{Offsets: contents[0], Times: contents[1], Aborted: contents[2]}, true
 }
 
 // readIndex reads the entries of an index file. It makes no difference here why that does not work: a
 // disk that is broken shows it again when the segment is scanned instead.
-func (s *Segment) readIndex(index indexFile) ([]byte, bool) {
-	n := index.size
+func (s *Segment) readIndex(index format.IndexFile) ([]byte, bool) {
+	n := index.Size
 	if n == 0 {
 		return nil, true
 	}
-	file, err := s.files.fs.Open(s.name(index.suffix))
+	file, err := s.files.fs.Open(s.name(index.Suffix))
 	if err != nil {
 		return nil, false
 	}
@@ -179,5 +180,5 @@ func (s *Segment) readIndex(index indexFile) ([]byte, bool) {
 	if got, err := file.ReadAt(data, 0); got < n && err != nil {
 		return nil, false
 	}
-	return data, index.begins(data)
+	return data, index.Begins(data)
 }

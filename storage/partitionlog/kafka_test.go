@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -37,16 +38,16 @@ func TestKafkasOwnToolReadsTheFiles(t *testing.T) {
 	dumps := dumpWithKafka(t, classpath, dir)
 	records := 0
 	for name, text := range dumps {
-		if strings.HasSuffix(name, suffixSnapshot) && strings.Count(text, "producerId:") != l.producers.table.Len() {
+		if strings.HasSuffix(name, format.SuffixSnapshot) && strings.Count(text, "producerId:") != l.producers.table.Len() {
 			t.Errorf("%s: want %d producers:\n%s", name, l.producers.table.Len(), text)
 		}
-		if strings.HasSuffix(name, suffixLog) {
+		if strings.HasSuffix(name, format.SuffixLog) {
 			if strings.Contains(text, "isvalid: false") {
 				t.Errorf("%s: a batch is not valid", name)
 			}
 			records += strings.Count(text, "| offset: ")
 		}
-		if strings.HasSuffix(name, suffixIndex) && !strings.Contains(text, "position: ") {
+		if strings.HasSuffix(name, format.SuffixIndex) && !strings.Contains(text, "position: ") {
 			t.Errorf("%s: no entries:\n%s", name, text)
 		}
 	}
@@ -63,7 +64,7 @@ func dumpWithKafka(t *testing.T, classpath, dir string) map[string]string {
 	must(t, err)
 	var paths []string
 	for _, name := range names {
-		if _, _, ok := parseName(name); ok {
+		if _, _, ok := format.ParseName(name); ok {
 			paths = append(paths, dir+"/"+name)
 		}
 	}

@@ -6,14 +6,15 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // activeSegment is what the owner knows of the last segment, and writes to its file.
 //
-// Invariant: the sums of the indexBuilder describe all batches of the segment. Its entries are in memory only
+// Invariant: the sums of the IndexBuilder describe all batches of the segment. Its entries are in memory only
 // while loaded is set, and no batch is added without them.
 type activeSegment struct {
-	indexBuilder
+	format.IndexBuilder
 	loaded  bool
 	tail    tail
 	buffers [][]byte        // the batches for the next write
@@ -22,19 +23,19 @@ type activeSegment struct {
 
 // begin turns to an empty segment.
 func (a *activeSegment) begin(base protocol.Offset) {
-	a.indexBuilder, a.loaded, a.tail = newIndexBuilder(base), true, nil
+	a.IndexBuilder, a.loaded, a.tail = format.NewIndexBuilder(base), true, nil
 }
 
 // indexIsBehind reports whether the index files may lack entries that are not in memory either.
 func (a *activeSegment) indexIsBehind(interval int) bool {
-	return !a.loaded && a.sinceEntry > interval
+	return !a.loaded && a.SinceEntry > interval
 }
 
 // load reads the index entries into memory. If damage hides some, the segment stays unloaded, and the next
 // batch begins another one.
 func (a *activeSegment) load(sp span, interval int) error {
-	if a.current != (indexMark{}) || a.indexIsBehind(interval) {
-		x, err := sp.load(a.current)
+	if a.Current != (format.IndexMark{}) || a.indexIsBehind(interval) {
+		x, err := sp.load(a.Current)
 		if _, partial := errors.AsType[*partialIndexError](err); partial {
 			return nil
 		}
@@ -42,9 +43,9 @@ func (a *activeSegment) load(sp span, interval int) error {
 			return err
 		}
 		// Clipped slices make the first append copy: the loaded index is shared with readers.
-		a.indexes = indexes{slices.Clip(x.offsets), slices.Clip(x.times), slices.Clip(x.aborted)}
+		a.Indexes = format.Indexes{Offsets: slices.Clip(x.Offsets), Times: slices.Clip(x.Times), Aborted: slices.Clip(x.Aborted)}
 		if x.sinceEntry >= 0 {
-			a.current, a.sinceEntry = x.mark(), x.sinceEntry
+			a.Current, a.SinceEntry = x.Mark(), x.sinceEntry
 		}
 		sp.dropIndex()
 	}

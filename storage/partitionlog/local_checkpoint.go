@@ -3,6 +3,8 @@ package partitionlog
 import (
 	"path"
 	"slices"
+
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // These methods tell a checkpoint, or a Sort, what the segments need to become durable.
@@ -11,14 +13,14 @@ func (l *localLog) captureSegment(s *Segment, lag SegmentPosition) segmentCaptur
 	ranges := s.sharedRanges()
 	c := segmentCapture{segment: s, lazy: len(ranges) > 0, lag: lag}
 	if a := &l.active; s == l.last() {
-		c.size, c.inFile = a.size, ranges.fileBytes(a.size)
-		c.loaded, c.index, c.mark = a.loaded, a.indexes, a.current
+		c.size, c.inFile = a.Size, ranges.FileBytes(a.Size)
+		c.loaded, c.index, c.mark = a.loaded, a.Indexes, a.Current
 		return c
 	}
 	info := s.info.Load()
-	c.size, c.inFile, c.sealed = info.size, ranges.fileBytes(info.size), true
-	if x := s.index.Load(); x != nil && x.covers(info.mark) {
-		c.index, c.mark, c.loaded = x.indexes, info.mark, true
+	c.size, c.inFile, c.sealed = info.Size, ranges.FileBytes(info.Size), true
+	if x := s.index.Load(); x != nil && x.Covers(info.Mark) {
+		c.index, c.mark, c.loaded = x.Indexes, info.Mark, true
 	}
 	return c
 }
@@ -45,11 +47,11 @@ func (l *localLog) captureManifest(c *capture) {
 }
 
 // manifest returns the manifest of the closed segments. The State describes those with shared ranges.
-func (l *localLog) manifest() []manifestEntry {
-	entries := make([]manifestEntry, 0, len(l.segments))
+func (l *localLog) manifest() []format.ManifestEntry {
+	entries := make([]format.ManifestEntry, 0, len(l.segments))
 	for i, s := range l.segments[:len(l.segments)-1] {
-		if info := s.info.Load(); info.known && len(s.sharedRanges()) == 0 {
-			entries = append(entries, manifestEntry{base: s.base, end: l.segments[i+1].base, sealedInfo: *info})
+		if info := s.info.Load(); info.Known && len(s.sharedRanges()) == 0 {
+			entries = append(entries, format.ManifestEntry{Base: s.base, End: l.segments[i+1].base, SealedInfo: *info})
 		}
 	}
 	return entries
@@ -66,14 +68,14 @@ func (l *localLog) flushManifest() error {
 }
 
 // captureShared returns the shared ranges of the log, and describes the closed segments that have any.
-func (l *localLog) captureShared() sharedState {
-	state := sharedState{topicID: l.files.origin.TopicID, name: path.Base(l.files.dir)}
-	state.erased = l.segments[0].erasureAnnounced
+func (l *localLog) captureShared() format.SharedState {
+	state := format.SharedState{TopicID: l.files.origin.TopicID, Name: path.Base(l.files.dir)}
+	state.Erased = l.segments[0].erasureAnnounced
 	for i, s := range l.segments {
 		ranges := s.sharedRanges()
-		state.ranges = append(state.ranges, ranges...)
+		state.Ranges = append(state.Ranges, ranges...)
 		if info := s.info.Load(); info != nil && len(ranges) > 0 {
-			state.closed = append(state.closed, manifestEntry{s.base, l.segments[i+1].base, *info})
+			state.Closed = append(state.Closed, format.ManifestEntry{Base: s.base, End: l.segments[i+1].base, SealedInfo: *info})
 		}
 	}
 	return state
@@ -94,8 +96,8 @@ func (l *localLog) syncRestored(lag SegmentPosition) error {
 }
 
 // noteCheckpoint takes note of a durable State.
-func (l *localLog) noteCheckpoint(s *state) {
-	l.checkpointed, l.sortable = max(l.checkpointed, s.immutableBelow()), max(l.sortable, s.end)
+func (l *localLog) noteCheckpoint(s *format.State) {
+	l.checkpointed, l.sortable = max(l.checkpointed, s.ImmutableBelow()), max(l.sortable, s.End)
 	l.segments[0].noteErasable(s)
 }
 
@@ -107,12 +109,12 @@ func (l *localLog) releaseIdle() bool {
 	if n := len(l.unsynced); n > 1 || n == 1 && l.unsynced[0] != s {
 		return false
 	}
-	if s.rewriteIndex.Load() || s.logDurable.Load() < l.active.size {
+	if s.rewriteIndex.Load() || s.logDurable.Load() < l.active.Size {
 		return false
 	}
 	l.unsynced = nil
-	if l.active.loaded && s.indexDurable(l.active.current) {
-		l.active.indexes, l.active.loaded = indexes{}, false
+	if l.active.loaded && s.indexDurable(l.active.Current) {
+		l.active.Indexes, l.active.loaded = format.Indexes{}, false
 		l.shard.countIndex(0)
 	}
 	l.active.tail, l.active.buffers = nil, nil

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // localLog is the list of the segments on this node, as Kafka's LocalLog is. It decides where a batch goes,
@@ -48,8 +49,8 @@ func (l *localLog) add(b batch.Batch, interval int) {
 	a := &l.active
 	l.mustSync(l.last())
 	l.shard.recentBytes += int64(len(b))
-	a.tail = a.tail.with(int32(b.BaseOffset()-a.base), a.size)
-	a.add(b.LastOffset(), b.MaxTimestamp(), len(b), interval)
+	a.tail = a.tail.with(int32(b.BaseOffset()-a.Base), a.Size)
+	a.Add(b.LastOffset(), b.MaxTimestamp(), len(b), interval)
 }
 
 // mustSync has the next flush look at a segment.
@@ -62,17 +63,17 @@ func (l *localLog) mustSync(s *Segment) {
 // shouldRoll reports whether a batch begins a new segment.
 func (l *localLog) shouldRoll(b batch.Batch, c *Config) bool {
 	a := &l.active
-	if a.size == 0 {
+	if a.Size == 0 {
 		return false
 	}
-	if !a.loaded || a.size+int64(len(b)) > maxSegmentBytes || !a.fits(b.LastOffset()) {
+	if !a.loaded || a.Size+int64(len(b)) > format.MaxSegmentBytes || !a.Fits(b.LastOffset()) {
 		return true
 	}
-	if decided, roll := l.replay.decide(b, a.size); decided {
+	if decided, roll := l.replay.decide(b, a.Size); decided {
 		return roll
 	}
-	aged := a.firstTimestamp >= 0 && b.MaxTimestamp()-a.firstTimestamp > c.rollAfterMs(a.base)
-	return a.size+int64(len(b)) > c.SegmentBytes || aged || a.full(c.MaxIndexBytes) ||
+	aged := a.FirstTimestamp >= 0 && b.MaxTimestamp()-a.FirstTimestamp > c.rollAfterMs(a.Base)
+	return a.Size+int64(len(b)) > c.SegmentBytes || aged || a.Full(c.MaxIndexBytes) ||
 		l.shard.indexOverBudget()
 }
 
@@ -80,12 +81,12 @@ func (l *localLog) shouldRoll(b batch.Batch, c *Config) bool {
 // file is made by the first append.
 func (l *localLog) roll(end protocol.Offset) error {
 	switch {
-	case !l.replaying() && l.last().sharedRanges().fileBytes(l.active.size) == 0: // nothing to cut
+	case !l.replaying() && l.last().sharedRanges().FileBytes(l.active.Size) == 0: // nothing to cut
 	case len(l.replay.bases) == 0:
-		if err := l.last().cutTo(l.active.size); err != nil {
+		if err := l.last().cutTo(l.active.Size); err != nil {
 			return err
 		}
-	case l.replay.size > l.active.size:
+	case l.replay.size > l.active.Size:
 		l.keepLonger()
 	}
 	if err := l.seal(end); err != nil {
@@ -99,15 +100,15 @@ func (l *localLog) seal(end protocol.Offset) error {
 	s, a := l.last(), &l.active
 	l.mustSync(s) // its index files lack something, however long ago the last append was
 	if a.loaded {
-		a.maybeAddTime()
-		s.pinIndex(a.indexes, a.current)
+		a.MaybeAddTime()
+		s.pinIndex(a.Indexes, a.Current)
 	}
-	s.info.Store(new(a.sealed()))
+	s.info.Store(new(a.Sealed()))
 	if len(s.sharedRanges()) == 0 {
 		l.files.manifestWanted.Add(1)
 	}
 	l.shard.countIndex(0)
-	l.sealed += a.size
+	l.sealed += a.Size
 	l.segments = append(l.segments[:len(l.segments):len(l.segments)], newSegment(l.files, end))
 	a.begin(end)
 	return l.files.removeObsoleteAt(end)
@@ -117,7 +118,7 @@ func (l *localLog) seal(end protocol.Offset) error {
 func (l *localLog) retire(start protocol.Offset) {
 	n := 0
 	for n+1 < len(l.segments) && l.segments[n+1].base <= start {
-		l.sealed -= l.segments[n].info.Load().size
+		l.sealed -= l.segments[n].info.Load().Size
 		n++
 	}
 	if n == 0 {
@@ -160,9 +161,9 @@ func (l *localLog) holdsClosed(old []*Segment) bool {
 
 // replace puts a compacted segment in the place of those that it was made of.
 func (l *localLog) replace(old []*Segment, fresh *Segment) {
-	l.sealed += fresh.info.Load().size
+	l.sealed += fresh.info.Load().Size
 	for _, s := range old {
-		l.sealed -= s.info.Load().size
+		l.sealed -= s.info.Load().Size
 	}
 	first := slices.Index(l.segments, old[0])
 	l.segments = slices.Concat(l.segments[:first], []*Segment{fresh}, l.segments[first+len(old):])
@@ -180,7 +181,7 @@ func (l *localLog) dirtyRange(now, minLagMs int64) dirtyRange {
 
 // firstDirty returns the offset up to which all keys have been looked at.
 func (l *localLog) firstDirty() protocol.Offset {
-	return max(l.files.reached().compacted, l.segments[0].base)
+	return max(l.files.reached().Compacted, l.segments[0].base)
 }
 
 // cleanable returns the base offset of the first segment that must not be compacted. That is the segment at
@@ -192,7 +193,7 @@ func (l *localLog) cleanable(now, minLagMs int64, most protocol.Offset) protocol
 		if s.base >= most || info == nil {
 			return s.base
 		}
-		young := !info.known || now-info.maxTimestamp < minLagMs
+		young := !info.Known || now-info.MaxTimestamp < minLagMs
 		if minLagMs > 0 && young {
 			return s.base
 		}

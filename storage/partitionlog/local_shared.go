@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 )
 
@@ -29,9 +30,9 @@ func (l *localLog) leaveShared(b batch.Batch, compact bool) bool {
 	if err != nil || found.Base != b.BaseOffset() || found.Epoch != b.LeaderEpoch() || found.Size != len(b) {
 		return false
 	}
-	s, from := l.last(), l.active.size
-	s.setSharedRanges(s.sharedRanges().with(sharedRange{
-		l.shard.group, found.Base, found.Next, from, from + SegmentPosition(len(b)), found.At,
+	s, from := l.last(), l.active.Size
+	s.setSharedRanges(s.sharedRanges().With(format.SharedRange{
+		Group: l.shard.group, Base: found.Base, Next: found.Next, From: from, To: from + SegmentPosition(len(b)), At: found.At,
 	}))
 	return true
 }
@@ -40,7 +41,7 @@ func (l *localLog) leaveShared(b batch.Batch, compact bool) bool {
 func (l *localLog) reportMissing() {
 	for _, s := range l.segments {
 		for _, r := range s.sharedRanges() {
-			if r.missing() {
+			if r.Missing() {
 				_ = s.missingError(&r) // readers get the error
 			}
 		}
@@ -68,16 +69,16 @@ const (
 // wantsSorted returns the closed segments that compaction waits for, and small ranges if there are many.
 // It also returns the size of the former.
 func (l *localLog) wantsSorted(compact bool) (offsets []sharedlog.Claim, bytes int64) {
-	ranges := l.captureShared().ranges
+	ranges := l.captureShared().Ranges
 	for i, r := range ranges {
-		excess := len(ranges) > manyRanges && i < len(ranges)-manyRanges/2 && r.to-r.from < smallRange
-		awaited := compact && r.base < l.active.base
-		if r.base >= l.sortable || r.missing() || !excess && !awaited {
+		excess := len(ranges) > manyRanges && i < len(ranges)-manyRanges/2 && r.To-r.From < smallRange
+		awaited := compact && r.Base < l.active.Base
+		if r.Base >= l.sortable || r.Missing() || !excess && !awaited {
 			continue
 		}
-		offsets = append(offsets, sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next})
+		offsets = append(offsets, sharedlog.Claim{Group: r.Group, Base: r.Base, Next: r.Next})
 		if awaited {
-			bytes += r.to - r.from
+			bytes += r.To - r.From
 		}
 	}
 	return offsets, bytes
@@ -94,7 +95,7 @@ const (
 // indexLags reports whether the sorter should write the index files of a segment.
 func (l *localLog) indexLags(s *Segment) bool {
 	c := l.captureSegment(s, 0)
-	lacking := c.mark.offsetEntries - s.durableIndex().offsetEntries
+	lacking := c.mark.OffsetEntries - s.durableIndex().OffsetEntries
 	return c.lazy && c.loaded && !s.indexDurable(c.mark) &&
 		(lacking >= lazyEntries || c.sealed && (c.size >= lazySegmentBytes || l.shard.isLargeToPin(c.mark)))
 }

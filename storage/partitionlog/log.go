@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Log is the log of one partition replica. Its methods belong to one owner, the applier, except View, which
@@ -24,9 +25,9 @@ type Log struct {
 	view   atomic.Pointer[View]
 
 	start, end protocol.Offset // start is that of the local part
-	epochs     epochs
+	epochs     format.Epochs
 	// epochsWritten is the history that leader-epoch-checkpoint holds.
-	epochsWritten epochs
+	epochsWritten format.Epochs
 	captures      uint64 // so far
 
 	local     localLog
@@ -105,7 +106,7 @@ func (l *Log) publish() {
 		segments: l.local.segments, start: l.start, end: l.end, sealed: l.local.sealed, epochs: l.epochs,
 		open: l.producers.open, producers: l.producers.table.Len(),
 		active: activeView{
-			size: a.size, maxTimestamp: a.maxTimestamp, maxOffset: a.maxOffset, mark: a.current, index: a.indexes,
+			size: a.Size, maxTimestamp: a.MaxTimestamp, maxOffset: a.MaxOffset, mark: a.Current, index: a.Indexes,
 			behind: a.indexIsBehind(l.config.IndexIntervalBytes), tail: a.tail,
 		},
 		remote: l.remote, eviction: l.eviction, current: &l.view,
@@ -157,7 +158,7 @@ func (l *Log) append(batches []batch.Batch, copied bool) error {
 		rest = rest[n:]
 	}
 	if l.start < start {
-		l.start, l.epochs = start, l.epochs.from(start)
+		l.start, l.epochs = start, l.epochs.From(start)
 	}
 	l.publish()
 	return nil
@@ -167,7 +168,7 @@ func (l *Log) append(batches []batch.Batch, copied bool) error {
 // and returns how many they were.
 func (l *Log) appendRun(batches []batch.Batch, copied bool) (int, error) {
 	local, active := &l.local, &l.local.active
-	at := active.size // of the first buffer
+	at := active.Size // of the first buffer
 	n := 0
 	for n < len(batches) && (n == 0 || !local.replaying() && !local.shouldRoll(batches[n], &l.config)) {
 		shared := !copied && local.leaveShared(batches[n], l.config.Compact)
@@ -176,7 +177,7 @@ func (l *Log) appendRun(batches []batch.Batch, copied bool) (int, error) {
 			if err := active.write(local.last(), at); err != nil {
 				return 0, err
 			}
-			at = active.size
+			at = active.Size
 		} else {
 			active.buffers = append(active.buffers, batches[n])
 		}
@@ -194,16 +195,16 @@ func (l *Log) take(b batch.Batch, copied bool) {
 		panic(fmt.Sprintf("BUG: got a batch of %d bytes (header: %d) with offsets %d to %d, want the next at %d",
 			len(b), b.Size(), base, last, l.end))
 	}
-	latest := l.epochs.latest()
+	latest := l.epochs.Latest()
 	if epoch < latest || epoch < 0 {
 		panic(fmt.Sprintf("BUG: got leader epoch %d at offset %d, want %d or later", epoch, base, latest))
 	}
 	if epoch > latest {
-		l.epochs = l.epochs.with(epoch, base)
+		l.epochs = l.epochs.With(epoch, base)
 	}
 	l.local.add(b, l.config.IndexIntervalBytes)
-	if entry, aborted := l.producers.open.followBatch(b); aborted {
-		l.local.active.addAborted(entry)
+	if entry, aborted := l.producers.open.FollowBatch(b); aborted {
+		l.local.active.AddAborted(entry)
 	}
 	if !copied {
 		l.producers.update(b)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -24,10 +25,10 @@ func TestEmptyPartitionIsADirectoryWithItsTopicID(t *testing.T) {
 	fs := newMem(t)
 	l := openLog(t, fs, smallConfig(), nil, Boot)
 	checkpoint(t, l)
-	if names := list(t, fs); !slices.Equal(names, []string{nameMetadata}) {
+	if names := list(t, fs); !slices.Equal(names, []string{format.NameMetadata}) {
 		t.Errorf("got %v", names)
 	}
-	text, err := vfs.ReadFile(fs, testDir+"/"+nameMetadata, 100)
+	text, err := vfs.ReadFile(fs, testDir+"/"+format.NameMetadata, 100)
 	must(t, err)
 	if want := "version: 0\ntopic_id: AQIDAAAAAAAAAAAAAAAAEA\n"; string(text) != want {
 		t.Errorf("got %q, want %q", text, want)
@@ -55,22 +56,22 @@ func TestFilesAreKafkas(t *testing.T) {
 	}
 	checkpoint(t, l)
 	want := []string{
-		fileName(0, suffixIndex), fileName(0, suffixLog), fileName(0, suffixTime),
-		fileName(5, suffixLog), nameManifest, nameEpochs, nameMetadata,
+		format.FileName(0, format.SuffixIndex), format.FileName(0, format.SuffixLog), format.FileName(0, format.SuffixTime),
+		format.FileName(5, format.SuffixLog), format.NameManifest, format.NameEpochs, format.NameMetadata,
 	}
 	if names := list(t, fs); !slices.Equal(names, want) {
 		t.Errorf("got %v, want %v", names, want)
 	}
-	size := int(l.View().segments[0].info.Load().size) / 5
-	checkFile(t, fs, fileName(0, suffixIndex), []byte{
+	size := int(l.View().segments[0].info.Load().Size) / 5
+	checkFile(t, fs, format.FileName(0, format.SuffixIndex), []byte{
 		0, 0, 0, 2, 0, 0, 0, byte(2 * size),
 		0, 0, 0, 4, 0, 0, byte(4 * size >> 8), byte(4 * size),
 	})
-	checkFile(t, fs, fileName(0, suffixTime), []byte{
+	checkFile(t, fs, format.FileName(0, format.SuffixTime), []byte{
 		0, 0, 0, 0, 0, 0, 0, 30, 0, 0, 0, 1,
 		0, 0, 0, 0, 0, 0, 0, 50, 0, 0, 0, 4,
 	})
-	checkFile(t, fs, nameEpochs, []byte("0\n1\n0 0\n"))
+	checkFile(t, fs, format.NameEpochs, []byte("0\n1\n0 0\n"))
 }
 
 func checkFile(t *testing.T, fs vfs.FS, name string, want []byte) {
@@ -91,7 +92,7 @@ func TestClosingTimeEntryNamesTheMaximum(t *testing.T) {
 	must(t, l.local.roll(l.end))
 	l.publish()
 	checkpoint(t, l)
-	checkFile(t, fs, fileName(0, suffixTime), []byte{0, 0, 0, 0, 0, 0, 0, 90, 0, 0, 0, 1})
+	checkFile(t, fs, format.FileName(0, format.SuffixTime), []byte{0, 0, 0, 0, 0, 0, 0, 90, 0, 0, 0, 1})
 }
 
 func TestRolls(t *testing.T) {
@@ -167,7 +168,7 @@ func TestJitterSpreadsRollsAndIsTheSameAgain(t *testing.T) {
 func TestOneAppendIsOneWriteForEachSegment(t *testing.T) {
 	writes := 0
 	fs := vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
-		if op.Kind == vfs.OpWrite && strings.HasSuffix(op.Name, suffixLog) {
+		if op.Kind == vfs.OpWrite && strings.HasSuffix(op.Name, format.SuffixLog) {
 			writes++
 		}
 		return nil
@@ -248,8 +249,8 @@ func TestFailedWriteIsNotVisibleAndFinal(t *testing.T) {
 	appendTo(t, l, 1, 2, 3)
 	info, err := mem.Stat(l.View().segments[0].Name())
 	must(t, err)
-	if info.Size != l.View().segments[0].info.Load().size {
-		t.Errorf("got a file of %d bytes, want %d", info.Size, l.View().segments[0].info.Load().size)
+	if info.Size != l.View().segments[0].info.Load().Size {
+		t.Errorf("got a file of %d bytes, want %d", info.Size, l.View().segments[0].info.Load().Size)
 	}
 }
 
@@ -263,9 +264,9 @@ func TestBootCutsFilesToTheState(t *testing.T) {
 	appendTo(t, l, 5, 6)
 	checkpoint(t, l) // its state gets lost
 	l = openLog(t, fs, c, state, Boot)
-	sizes := map[string]int64{suffixLog: l.View().Size(), suffixIndex: 3 * 8, suffixTime: 3 * 12}
+	sizes := map[string]int64{format.SuffixLog: l.View().Size(), format.SuffixIndex: 3 * 8, format.SuffixTime: 3 * 12}
 	for suffix, want := range sizes {
-		info, err := fs.Stat(testDir + "/" + fileName(0, suffix))
+		info, err := fs.Stat(testDir + "/" + format.FileName(0, suffix))
 		must(t, err)
 		if info.Size != want {
 			t.Errorf("%s: got %d bytes, want %d", suffix, info.Size, want)
@@ -344,7 +345,7 @@ func TestFoundByTimestampWithinOneIndexInterval(t *testing.T) {
 
 // Below the first epoch Kafka answers 10, its start, which throws a consumer back that was told of epoch 0.
 func TestEpochEndsAsKafkaAnswersThem(t *testing.T) {
-	history := epochs{{2, 10}, {5, 20}, {6, 30}}
+	history := format.Epochs{{Epoch: 2, Start: 10}, {Epoch: 5, Start: 20}, {Epoch: 6, Start: 30}}
 	tests := []struct {
 		asked protocol.LeaderEpoch
 		epoch protocol.LeaderEpoch
@@ -354,20 +355,20 @@ func TestEpochEndsAsKafkaAnswersThem(t *testing.T) {
 		{4, 2, 20}, {5, 5, 30}, {6, 6, 42}, {7, -1, -1},
 	}
 	for _, test := range tests {
-		if epoch, end := history.end(test.asked, 42); epoch != test.epoch || end != test.end {
+		if epoch, end := history.End(test.asked, 42); epoch != test.epoch || end != test.end {
 			t.Errorf("epoch %d: got %d at %d, want %d at %d", test.asked, epoch, end, test.epoch, test.end)
 		}
 	}
-	if epoch, end := (epochs{}).end(0, 0); epoch != -1 || end != -1 {
+	if epoch, end := (format.Epochs{}).End(0, 0); epoch != -1 || end != -1 {
 		t.Errorf("empty: got %d at %d", epoch, end)
 	}
-	if got, want := history.from(25), (epochs{{5, 25}, {6, 30}}); !slices.Equal(got, want) {
+	if got, want := history.From(25), (format.Epochs{{Epoch: 5, Start: 25}, {Epoch: 6, Start: 30}}); !slices.Equal(got, want) {
 		t.Errorf("from 25: got %v, want %v", got, want)
 	}
-	if got, want := history.from(42).with(9, 42), (epochs{{9, 42}}); !slices.Equal(got, want) {
+	if got, want := history.From(42).With(9, 42), (format.Epochs{{Epoch: 9, Start: 42}}); !slices.Equal(got, want) {
 		t.Errorf("an epoch without records: got %v, want %v", got, want)
 	}
-	if history.at(9) != -1 || history.at(10) != 2 || history.at(29) != 5 || history.at(99) != 6 {
+	if history.At(9) != -1 || history.At(10) != 2 || history.At(29) != 5 || history.At(99) != 6 {
 		t.Error("wrong epochs at offsets")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -48,7 +49,7 @@ func TestWhatIsLostOnTheWayToTheDiskIsHeardOf(t *testing.T) {
 		other, err := Open(d, "/data/other-0", c, nil, Boot)
 		must(t, err)
 		appendTo(t, l, 1, 2)
-		d.lose("topic-0/" + fileName(0, suffixLog))
+		d.lose("topic-0/" + format.FileName(0, format.SuffixLog))
 		appendTo(t, l, 3)
 		d.lose("nothing")
 		flush, err := l.Capture()
@@ -88,7 +89,7 @@ func readBoth(t *testing.T, l, other *Log) {
 // that all is well must have left all of it on the disk.
 func TestNoFileIsSyncedThroughAnother(t *testing.T) {
 	for _, kind := range []string{
-		suffixLog, suffixIndex, suffixTime, suffixTxn, suffixSnapshot, nameManifest, nameMetadata, nameProgress,
+		format.SuffixLog, format.SuffixIndex, format.SuffixTime, format.SuffixTxn, format.SuffixSnapshot, format.NameManifest, format.NameMetadata, format.NameProgress,
 	} {
 		for _, step := range []string{"append", "compact", "copy"} {
 			d, c := newLosing(t), compactConfig()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -165,8 +166,8 @@ func (w *world) damage() error {
 	}
 	for _, i := range w.rng.Perm(len(names)) {
 		name := testDir + "/" + names[i]
-		_, suffix, _ := parseName(names[i])
-		if suffix != suffixIndex && suffix != suffixTime && suffix != suffixTxn && names[i] != nameManifest {
+		_, suffix, _ := format.ParseName(names[i])
+		if suffix != format.SuffixIndex && suffix != format.SuffixTime && suffix != format.SuffixTxn && names[i] != format.NameManifest {
 			continue
 		}
 		if w.rng.IntN(3) == 0 {

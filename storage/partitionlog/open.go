@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -27,10 +28,10 @@ func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 	if c.Handles == nil {
 		c.Handles = NewHandleCache(0, 0)
 	}
-	o := opening{how: how, from: from, state: emptyState(), fresh: from == nil}
+	o := opening{how: how, from: from, state: format.EmptyState(), fresh: from == nil}
 	if from != nil {
 		var err error
-		if o.state, err = decodeState(from); err != nil {
+		if o.state, err = format.DecodeState(from); err != nil {
 			return nil, fmt.Errorf("open %s: %w", dir, err)
 		}
 	}
@@ -55,7 +56,7 @@ type opening struct {
 	log   *Log
 	how   Mode
 	from  State
-	state state
+	state format.State
 	fresh bool // there is no state
 	bases []protocol.Offset
 	// between are the segments whose base lies inside a segment of the manifest. They are left over from a
@@ -75,7 +76,7 @@ func (o *opening) run() error {
 	if err := o.openDirectory(); err != nil {
 		return err
 	}
-	if o.fresh && o.named[nameEpochs] {
+	if o.fresh && o.named[format.NameEpochs] {
 		return o.refuse()
 	}
 	if err := o.loadProducers(); err != nil {
@@ -101,8 +102,8 @@ func (o *opening) run() error {
 	}
 	o.loadGivenUp()
 	l := o.log
-	l.start, l.end, l.epochs = o.state.start, o.state.end, o.state.epochs
-	l.producers.end, l.producers.open = o.state.producersEnd, o.state.open
+	l.start, l.end, l.epochs = o.state.Start, o.state.End, o.state.Epochs
+	l.producers.end, l.producers.open = o.state.ProducersEnd, o.state.Open
 	l.producers.settle(l.end)
 	l.local.noteCheckpoint(&o.state)
 	if !o.fresh {
@@ -122,8 +123,8 @@ func (o *opening) run() error {
 // openDirectory checks and lists the directory. A new log has none yet; see ensureDirectory.
 func (o *opening) openDirectory() error {
 	f := o.log.files
-	f.metadata = formatMetadata(o.log.config.TopicID)
-	optional := o.fresh || o.state.shared.noDirectory
+	f.metadata = format.EncodeMetadata(o.log.config.TopicID)
+	optional := o.fresh || o.state.Shared.NoDirectory
 	if optional {
 		_, err := f.fs.Stat(f.dir)
 		if vfs.IsNotExist(err) {
@@ -157,9 +158,9 @@ func (o *opening) openDirectory() error {
 // again and its files would be removed.
 func (o *opening) refuse() error {
 	what := "records"
-	text, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameEpochs), maxEpochsFileBytes)
+	text, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(format.NameEpochs), format.MaxEpochsFileBytes)
 	if err == nil {
-		if history, err := parseEpochs(text); err == nil && len(history) > 0 {
+		if history, err := format.ParseEpochs(text); err == nil && len(history) > 0 {
 			last := history[len(history)-1]
 			what = fmt.Sprintf("records up to epoch %d, which began at offset %d,", last.Epoch, last.Start)
 		}
@@ -178,14 +179,14 @@ func (o *opening) list() error {
 	o.named = make(map[string]bool, len(names))
 	for _, name := range names {
 		o.named[name] = true
-		offset, suffix, ok := parseName(name)
+		offset, suffix, ok := format.ParseName(name)
 		switch {
 		case !ok:
-		case suffix == suffixLog:
+		case suffix == format.SuffixLog:
 			o.bases = append(o.bases, offset)
-		case suffix == suffixSnapshot:
+		case suffix == format.SuffixSnapshot:
 			o.log.files.note(&o.log.files.snapshots, offset)
-		case suffix == suffixRemote:
+		case suffix == format.SuffixRemote:
 			o.log.files.note(&o.log.files.remotes, offset)
 		}
 	}
@@ -196,11 +197,11 @@ func (o *opening) list() error {
 // loadProducers reads the producer snapshot that the state names.
 func (o *opening) loadProducers() (err error) {
 	l := o.log
-	if o.state.snapshotOffset == noOffset {
-		l.producers.table, err = parseInlineProducers(o.state.shared.producers, l.config.MaxProducers)
+	if o.state.SnapshotOffset == noOffset {
+		l.producers.table, err = parseInlineProducers(o.state.Shared.Producers, l.config.MaxProducers)
 		return err
 	}
-	name := l.files.path(fileName(o.state.snapshotOffset, suffixSnapshot))
+	name := l.files.path(format.FileName(o.state.SnapshotOffset, format.SuffixSnapshot))
 	data, err := vfs.ReadFile(l.files.fs, name, maxSnapshotBytes)
 	if err != nil {
 		return requiredFileError(name, err)
@@ -208,7 +209,7 @@ func (o *opening) loadProducers() (err error) {
 	if l.producers.table, err = parseSnapshot(data, l.config.MaxProducers); err != nil {
 		return &CorruptError{File: name, Reason: err.Error()}
 	}
-	l.files.snapshot.Store(&snapshotRef{offset: o.state.snapshotOffset, version: l.producers.table.version})
+	l.files.snapshot.Store(&snapshotRef{offset: o.state.SnapshotOffset, version: l.producers.table.version})
 	return nil
 }
 
@@ -228,8 +229,8 @@ func (o *opening) openSealed() error {
 			return err
 		}
 	}
-	for i, e := range s.shared.closed {
-		manifest[e.base], o.bases = &s.shared.closed[i], append(o.bases, e.base)
+	for i, e := range s.Shared.Closed {
+		manifest[e.Base], o.bases = &s.Shared.Closed[i], append(o.bases, e.Base)
 	}
 	slices.Sort(o.bases)
 	o.bases = slices.Compact(o.bases)
@@ -237,9 +238,9 @@ func (o *opening) openSealed() error {
 }
 
 // chainSealed follows the closed segments by the manifest, and by the names of the files where it is lost.
-func (o *opening) chainSealed(manifest map[protocol.Offset]*manifestEntry) error {
-	active := o.state.active.base
-	for base := o.state.first; base < active; {
+func (o *opening) chainSealed(manifest map[protocol.Offset]*format.ManifestEntry) error {
+	active := o.state.Active.Base
+	for base := o.state.First; base < active; {
 		segment, end, err := o.sealedSegment(base, manifest[base])
 		if err != nil {
 			return err
@@ -248,7 +249,7 @@ func (o *opening) chainSealed(manifest map[protocol.Offset]*manifestEntry) error
 			return o.missing(end)
 		}
 		o.log.local.segments = append(o.log.local.segments, segment)
-		o.log.local.sealed += segment.info.Load().size
+		o.log.local.sealed += segment.info.Load().Size
 		later, _ := slices.BinarySearch(o.bases, base+1)
 		for ; later < len(o.bases) && o.bases[later] < end; later++ {
 			o.between = append(o.between, o.bases[later])
@@ -266,22 +267,22 @@ func (o *opening) chainSealed(manifest map[protocol.Offset]*manifestEntry) error
 }
 
 func (o *opening) missing(base protocol.Offset) error {
-	return &CorruptError{File: o.log.files.path(fileName(base, suffixLog)), Reason: "it is missing"}
+	return &CorruptError{File: o.log.files.path(format.FileName(base, format.SuffixLog)), Reason: "it is missing"}
 }
 
 // sealedSegment returns a closed segment and the offset after it, noOffset if the manifest does not know.
 func (o *opening) sealedSegment(
-	base protocol.Offset, known *manifestEntry,
+	base protocol.Offset, known *format.ManifestEntry,
 ) (*Segment, protocol.Offset, error) {
 	s := newSegment(o.log.files, base)
-	info, end := sealedInfo{}, noOffset
+	info, end := format.SealedInfo{}, noOffset
 	if known != nil {
-		info, end = known.sealedInfo, known.end
+		info, end = known.SealedInfo, known.End
 	}
-	ranges := o.state.shared.between(base, end)
+	ranges := o.state.Shared.Between(base, end)
 	s.setSharedRanges(ranges)
 	s.readOnly = len(ranges) == 0
-	if need := ranges.fileBytes(info.size); need > 0 || s.readOnly {
+	if need := ranges.FileBytes(info.Size); need > 0 || s.readOnly {
 		file, err := o.log.files.fs.Stat(s.Name())
 		switch {
 		case err != nil && (known == nil || !isLost(err)):
@@ -289,53 +290,53 @@ func (o *opening) sealedSegment(
 		case file.Size < need:
 			o.short = append(o.short, shortFile{s, file.Size})
 		case known != nil:
-		case file.Size == 0 || file.Size > maxSegmentBytes:
+		case file.Size == 0 || file.Size > format.MaxSegmentBytes:
 			return nil, 0, s.corrupt(file.Size, "the file has %d bytes, and is not in the manifest", file.Size)
 		default:
-			info.size = file.Size
+			info.Size = file.Size
 		}
 	}
 	s.info.Store(&info)
-	s.inherited = ranges.fileBytes(info.size) > 0
-	s.logDurable.Store(info.size)
-	s.setIndexDurable(info.mark)
+	s.inherited = ranges.FileBytes(info.Size) > 0
+	s.logDurable.Store(info.Size)
+	s.setIndexDurable(info.Mark)
 	return s, end, nil
 }
 
 // readManifest returns the entries of the manifest by base offset. One that is missing or damaged only costs
 // scans later. One that cannot be opened for want of descriptors is neither.
-func (o *opening) readManifest() (map[protocol.Offset]*manifestEntry, error) {
-	known := map[protocol.Offset]*manifestEntry{}
-	if !o.named[nameManifest] {
+func (o *opening) readManifest() (map[protocol.Offset]*format.ManifestEntry, error) {
+	known := map[protocol.Offset]*format.ManifestEntry{}
+	if !o.named[format.NameManifest] {
 		return known, nil
 	}
-	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameManifest), maxManifestBytes)
+	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(format.NameManifest), format.MaxManifestBytes)
 	if vfs.IsNoSpace(err) {
 		return nil, err
 	}
 	if err != nil {
 		return known, nil
 	}
-	entries, _ := parseManifest(data) // A damaged one has none.
+	entries, _ := format.ParseManifest(data) // A damaged one has none.
 	for i := range entries {
-		known[entries[i].base] = &entries[i]
+		known[entries[i].Base] = &entries[i]
 	}
 	return known, nil
 }
 
 // openActive takes up the segment that the state was appending to.
 func (o *opening) openActive() error {
-	l, active := o.log, &o.state.active
-	l.local.active.indexBuilder = *active
-	s := newSegment(l.files, active.base)
+	l, active := o.log, &o.state.Active
+	l.local.active.IndexBuilder = *active
+	s := newSegment(l.files, active.Base)
 	s.reopened = true
 	l.local.segments = append(l.local.segments, s)
-	ranges := o.state.shared.between(active.base, o.state.end)
+	ranges := o.state.Shared.Between(active.Base, o.state.End)
 	s.setSharedRanges(ranges)
-	if active.size == 0 {
+	if active.Size == 0 {
 		return nil
 	}
-	kept := ranges.fileBytes(active.size)
+	kept := ranges.FileBytes(active.Size)
 	file, err := l.files.fs.Stat(s.Name())
 	if err != nil && !vfs.IsNotExist(err) {
 		return requiredFileError(s.Name(), err)
@@ -344,8 +345,8 @@ func (o *opening) openActive() error {
 		o.short = append(o.short, shortFile{s, file.Size})
 	}
 	s.inherited = kept > 0
-	s.logDurable.Store(active.size)
-	s.setIndexDurable(active.current)
+	s.logDurable.Store(active.Size)
+	s.setIndexDurable(active.Current)
 	if o.how == Rebuild {
 		return nil
 	}
@@ -359,14 +360,14 @@ func (o *opening) cutActive(s *Segment, size, kept SegmentPosition) error {
 			return err
 		}
 	}
-	for _, index := range o.state.active.current.files() {
-		name := s.name(index.suffix)
+	for _, index := range o.state.Active.Current.Files() {
+		name := s.name(index.Suffix)
 		file, err := o.log.files.fs.Stat(name)
 		if isLost(err) {
 			continue // it is computed, and written again, when it is needed
 		}
-		if err == nil && file.Size > int64(index.size) {
-			err = o.cut(name, int64(index.size))
+		if err == nil && file.Size > int64(index.Size) {
+			err = o.cut(name, int64(index.Size))
 		}
 		if err != nil {
 			return err
@@ -392,7 +393,7 @@ func (o *opening) clearOthers() error {
 		return o.keepOthers()
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.named)) {
-		if !isTemporary(name) && !o.isStray(name) {
+		if !format.IsTemporary(name) && !o.isStray(name) {
 			continue
 		}
 		if err := o.log.files.remove(name); err != nil {
@@ -401,46 +402,46 @@ func (o *opening) clearOthers() error {
 		o.log.files.named.Add(1)
 	}
 	o.log.files.snapshots = nil
-	if o.state.snapshotOffset != noOffset {
-		o.log.files.note(&o.log.files.snapshots, o.state.snapshotOffset)
+	if o.state.SnapshotOffset != noOffset {
+		o.log.files.note(&o.log.files.snapshots, o.state.SnapshotOffset)
 	}
 	return nil
 }
 
 // isStray reports whether a file is named like ours but not part of the state.
 func (o *opening) isStray(name string) bool {
-	offset, suffix, ok := parseName(name)
+	offset, suffix, ok := format.ParseName(name)
 	if !ok {
 		return false
 	}
-	if suffix == suffixSnapshot {
-		return offset != o.state.snapshotOffset
+	if suffix == format.SuffixSnapshot {
+		return offset != o.state.SnapshotOffset
 	}
-	if suffix == suffixRemote {
-		return uint64(offset) != o.state.remote
+	if suffix == format.SuffixRemote {
+		return uint64(offset) != o.state.Remote
 	}
 	if slices.Contains(o.between, offset) {
 		return true
 	}
-	active := &o.state.active
+	active := &o.state.Active
 	local := View{segments: o.log.local.segments}
-	if i := local.find(offset); i >= 0 && suffix == suffixLog && local.segments[i].base == offset &&
+	if i := local.find(offset); i >= 0 && suffix == format.SuffixLog && local.segments[i].base == offset &&
 		!local.segments[i].inherited {
 		return true // no checkpoint has recorded this copy, and its name may not be durable
 	}
-	return offset < o.state.first || offset > active.base || (offset == active.base && active.size == 0)
+	return offset < o.state.First || offset > active.Base || (offset == active.Base && active.Size == 0)
 }
 
 // keepOthers notes which files of an earlier part of this process lie outside the state: those below are
 // removed with the next checkpoint, those above are written again.
 func (o *opening) keepOthers() error {
-	l, active := o.log, &o.state.active
+	l, active := o.log, &o.state.Active
 	l.files.markObsolete(o.between...)
 	for _, base := range o.bases {
 		switch {
-		case base < o.state.first:
+		case base < o.state.First:
 			l.local.retired = append(l.local.retired, newSegment(l.files, base))
-		case base > active.base:
+		case base > active.Base:
 			l.local.replay.bases = append(l.local.replay.bases, base)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -42,10 +43,10 @@ func (o *opening) reportShortFiles() {
 			continue // The first reader reports them.
 		}
 		if hole := sp.erased.Load(); hole != nil {
-			short.size = max(short.size, hole.end.position)
+			short.size = max(short.size, hole.End.Position)
 		}
 		for at := short.size; at < sp.size; {
-			shared, end := sp.sharedRanges().part(at, sp.size)
+			shared, end := sp.sharedRanges().Part(at, sp.size)
 			if shared == nil {
 				_ = sp.examine(h.file, at, nil) // It returns the error that it is given.
 			}
@@ -60,7 +61,7 @@ func (o *opening) reportShortFiles() {
 func (o *opening) repairDerivedFiles() error {
 	f, v := o.log.files, View{segments: o.log.local.segments}
 	for _, offset := range o.moved {
-		if err := v.segments[v.find(offset)].removeIndexFile(suffixIndex); err != nil {
+		if err := v.segments[v.find(offset)].removeIndexFile(format.SuffixIndex); err != nil {
 			return err
 		}
 	}
@@ -69,7 +70,7 @@ func (o *opening) repairDerivedFiles() error {
 		return nil
 	}
 	if slices.ContainsFunc(o.short, func(short shortFile) bool { return short.segment != o.log.local.last() }) {
-		return &CorruptError{File: f.path(nameProgress), Reason: "it may have named an unfinished segment swap"}
+		return &CorruptError{File: f.path(format.NameProgress), Reason: "it may have named an unfinished segment swap"}
 	}
 	_ = f.rewriteProgress() // After a failure, the next Open finds it damaged again.
 	return nil
@@ -78,7 +79,7 @@ func (o *opening) repairDerivedFiles() error {
 // Settle completes an interrupted promotion of a future log and an interrupted swap of segments, as Open
 // does, for a log that may be too damaged to be opened.
 func Settle(fs vfs.FS, dir string, c Config, from State) error {
-	s, err := decodeState(from)
+	s, err := format.DecodeState(from)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func Settle(fs vfs.FS, dir string, c Config, from State) error {
 	if err := o.recoverFutures(); err != nil {
 		return err
 	}
-	if _, err := vfs.ReadFile(fs, f.path(nameProgress), maxProgressBytes); err != nil {
+	if _, err := vfs.ReadFile(fs, f.path(format.NameProgress), format.MaxProgressBytes); err != nil {
 		return nil // No swap is known.
 	}
 	if err := o.list(); err != nil {

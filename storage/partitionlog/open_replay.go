@@ -16,7 +16,7 @@ type replay struct {
 }
 
 // replaying reports whether the files hold something beyond the end of the log.
-func (l *localLog) replaying() bool { return len(l.replay.bases) > 0 || l.replay.size > l.active.size }
+func (l *localLog) replaying() bool { return len(l.replay.bases) > 0 || l.replay.size > l.active.Size }
 
 // decide reports whether the files say what to do with a batch, and if so, whether it begins a segment.
 func (r *replay) decide(b batch.Batch, at SegmentPosition) (decided, roll bool) {

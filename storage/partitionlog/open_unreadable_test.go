@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -26,7 +27,7 @@ func TestProgressThatCannotBeReadIsNotTakenForDamaged(t *testing.T) {
 
 	disk := fs.DurableClone()
 	failing := vfs.NewFaulty(disk, func(op vfs.Op) error {
-		if path.Base(op.Name) == nameProgress {
+		if path.Base(op.Name) == format.NameProgress {
 			return vfs.ErrInjected
 		}
 		return nil
@@ -42,7 +43,7 @@ func TestManifestIsWaitedForWhileDescriptorsAreShort(t *testing.T) {
 	l := leaderLog(t)
 	state := checkpoint(t, l)
 	failing := vfs.NewFaulty(l.files.fs.(*vfs.Mem).DurableClone(), func(op vfs.Op) error {
-		if path.Base(op.Name) == nameManifest {
+		if path.Base(op.Name) == format.NameManifest {
 			return syscall.EMFILE
 		}
 		return nil
@@ -56,6 +57,6 @@ func TestProgressThatIsTooLargeIsDamaged(t *testing.T) {
 	l := leaderLog(t)
 	state := checkpoint(t, l)
 	disk := l.files.fs.(*vfs.Mem).DurableClone()
-	must(t, vfs.WriteFileSync(disk, l.files.path(nameProgress), make([]byte, maxProgressBytes+1)))
+	must(t, vfs.WriteFileSync(disk, l.files.path(format.NameProgress), make([]byte, format.MaxProgressBytes+1)))
 	same(t, openLog(t, disk, smallConfig(), state, Boot), l)
 }

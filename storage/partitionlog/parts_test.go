@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -44,8 +45,8 @@ func TestLocalLogReplacesSegmentsWithoutChangingAView(t *testing.T) {
 	if l.holdsClosed(shown[2:]) || !l.holdsClosed(shown[1:3]) {
 		t.Error("only segments before the active one are closed")
 	}
-	l.replace(shown[1:3], newCompacted(l.files, 1, sealedInfo{size: 7}))
-	if !slices.Equal(basesOf(l.segments), []protocol.Offset{0, 1, 3}) || l.sealed != shown[0].info.Load().size+7 {
+	l.replace(shown[1:3], newCompacted(l.files, 1, format.SealedInfo{Size: 7}))
+	if !slices.Equal(basesOf(l.segments), []protocol.Offset{0, 1, 3}) || l.sealed != shown[0].info.Load().Size+7 {
 		t.Errorf("got segments %v with %d closed bytes", basesOf(l.segments), l.sealed)
 	}
 	if !slices.Equal(basesOf(shown), []protocol.Offset{0, 1, 2, 3}) || l.holdsClosed(shown[1:3]) {
@@ -98,7 +99,7 @@ func TestProducerTrackerTakesEachBatchOnceAndInOrder(t *testing.T) {
 	if p.install(newProducerTable(10), 1); p.end != 2 || p.table.Len() != 1 {
 		t.Errorf("got %d producers up to %d, want 1 up to 2", p.table.Len(), p.end)
 	}
-	p.open = p.open.with(7, 1)
+	p.open = p.open.With(7, 1)
 	if p.settle(3) || !p.settle(2) || len(p.open) != 0 {
 		t.Errorf("got %v, want the open transactions of the table once it is at the end", p.open)
 	}
@@ -128,7 +129,7 @@ func TestTheLowestCompactionLimitCounts(t *testing.T) {
 }
 
 func TestReceiverReturnsOnlyTheMissingBatches(t *testing.T) {
-	r := restore{header: header{end: 3, epochs: epochs{{Epoch: 0, Start: 0}}}}
+	r := restore{header: header{end: 3, epochs: format.Epochs{{Epoch: 0, Start: 0}}}}
 	end := logEnd{offset: 1, epochs: r.header.epochs}
 	if _, err := r.missing(batchOf(1, 1, 10), end); !errors.Is(err, ErrBadSnapshot) {
 		t.Errorf("got %v for a gap", err)

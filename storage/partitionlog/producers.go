@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // recentBatch has what is needed to recognize a repetition of one of a producer's last batches.
@@ -73,7 +74,7 @@ type producerTable struct {
 	buckets []*bucket // a power of two
 	count   int
 	limit   int
-	open    openTransactions
+	open    format.OpenTransactions
 	owner   *ownership // marks the buckets that only this table uses
 	version uint64     // counts changes
 }
@@ -135,13 +136,13 @@ func (t *producerTable) Update(b batch.Batch) {
 	p.lastTimestamp = b.MaxTimestamp()
 	if b.IsControl() {
 		p.coordinatorEpoch = coordinatorEpoch(b)
-		t.open = t.open.without(p.id, p.txnFirstOffset)
+		t.open = t.open.Without(p.id, p.txnFirstOffset)
 		p.txnFirstOffset = noOffset
 	} else {
 		p.remember(recentBatch{b.BaseOffset(), b.LastOffset(), b.LastSequence(), b.MaxTimestamp()})
 		if b.IsTransactional() && p.txnFirstOffset == noOffset {
 			p.txnFirstOffset = b.BaseOffset()
-			t.open = t.open.with(p.id, p.txnFirstOffset)
+			t.open = t.open.With(p.id, p.txnFirstOffset)
 		}
 	}
 	t.version++
@@ -178,7 +179,7 @@ func (t *producerTable) change(id int64) *producer {
 // insert adds a producer that is not in the table.
 func (t *producerTable) insert(p producer) *producer {
 	if p.txnFirstOffset != noOffset {
-		t.open = t.open.with(p.id, p.txnFirstOffset)
+		t.open = t.open.With(p.id, p.txnFirstOffset)
 	}
 	if len(t.buckets) > 0 && t.count >= len(t.buckets)*producersPerBucket {
 		t.grow()

@@ -172,14 +172,14 @@ func Knows(t *Producers, id int64) bool { return t.table.find(id) != nil }
 // EachTransaction calls fn for the open transactions with their first offsets, the oldest first.
 func (t *Producers) EachTransaction(fn func(producer int64, first protocol.Offset)) {
 	for _, open := range t.table.open {
-		fn(open.producer, open.first)
+		fn(open.Producer, open.First)
 	}
 }
 
 // EachOpen calls fn for the producers that have an open transaction, with their epochs.
 func (t *Producers) EachOpen(fn func(id int64, epoch int16)) {
 	for _, open := range t.table.open {
-		fn(open.producer, t.table.find(open.producer).epoch)
+		fn(open.Producer, t.table.find(open.Producer).epoch)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // producerTracker follows the producers and the transactions of a log.
@@ -15,7 +16,7 @@ import (
 type producerTracker struct {
 	table *producerTable
 	end   protocol.Offset
-	open  openTransactions
+	open  format.OpenTransactions
 }
 
 // update adds a batch to the table, if it is the next one that the table lacks.

@@ -282,13 +282,13 @@ func (sp *span) locate(file vfs.File, offset protocol.Offset) (batchPlace, error
 			return batchPlace{t.position(i), t.size(i, sp.size), sp.base + protocol.Offset(t[i].relative)}, nil
 		}
 	}
-	if r := sp.sharedRanges().holding(offset); r != nil {
+	if r := sp.sharedRanges().Holding(offset); r != nil {
 		return sp.locateShared(r, offset)
 	}
 	x, err := sp.searchIndexes()
 	if err != nil {
 		return batchPlace{}, err
 	}
-	return sp.seek(file, x.offsets, x.offsets.floor(int32(offset-sp.base)),
+	return sp.seek(file, x.Offsets, x.Offsets.Floor(int32(offset-sp.base)),
 		func(h *batch.Header, _ SegmentPosition) bool { return h.LastOffset >= offset })
 }

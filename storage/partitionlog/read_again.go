@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Verifying returns a reader of the region that checks the bytes which it returns. It is for a region that
@@ -23,10 +24,10 @@ type verifyingReader struct {
 
 // ReadAt implements io.ReaderAt.
 func (v *verifyingReader) ReadAt(p []byte, offset int64) (int, error) {
-	buffer := scanBuffers.Get().(*[scanBufferSize]byte)
-	defer scanBuffers.Put(buffer)
+	buffer := format.ScanBuffers.Get().(*[format.ScanBufferSize]byte)
+	defer format.ScanBuffers.Put(buffer)
 	for v.checked < offset {
-		if _, err := v.read(buffer[:min(scanBufferSize, offset-v.checked)]); err != nil {
+		if _, err := v.read(buffer[:min(format.ScanBufferSize, offset-v.checked)]); err != nil {
 			return 0, err
 		}
 	}
@@ -58,14 +59,14 @@ func (s *batchStream) accepts(data []byte) bool {
 			if s.seen, data = s.seen+n, data[n:]; s.seen < batch.HeaderSize {
 				break
 			}
-			s.crc = crc32.Checksum(s.header[crcStart:], castagnoli)
+			s.crc = crc32.Checksum(s.header[format.CrcStart:], format.Castagnoli)
 		}
 		h, ok := batch.PeekHeader(s.header[:])
 		if !ok || h.BaseOffset != s.next {
 			return false
 		}
 		n := min(len(data), h.Size-s.seen)
-		s.crc = crc32.Update(s.crc, castagnoli, data[:n])
+		s.crc = crc32.Update(s.crc, format.Castagnoli, data[:n])
 		if s.seen, data = s.seen+n, data[n:]; s.seen < h.Size {
 			break
 		}

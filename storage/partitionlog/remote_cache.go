@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -132,12 +133,12 @@ func EmptyPartCache(fs vfs.FS, dir string) error {
 const cachedPrefix = "part-"
 
 func isCached(name string) bool {
-	n := len(name) - offsetDigits - len(suffixLog)
+	n := len(name) - format.OffsetDigits - len(format.SuffixLog)
 	if n < len(cachedPrefix) || name[:len(cachedPrefix)] != cachedPrefix {
 		return false
 	}
-	_, suffix, ok := parseName(name[n:])
-	return ok && suffix == suffixLog
+	_, suffix, ok := format.ParseName(name[n:])
+	return ok && suffix == format.SuffixLog
 }
 
 // Bytes returns the disk space that cached and requested parts take.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // RemoteKind says what a RemoteChange does.
@@ -39,16 +40,16 @@ type RemoteChange struct {
 // Encode appends the change: its kind as a byte, number, version and offset as varints, and the segments as
 // a table has them.
 func (c *RemoteChange) Encode(data []byte) []byte {
-	data = appendUvarints(append(data, byte(c.Kind)), c.Number, c.Version, uint64(c.Offset))
+	data = format.AppendUvarints(append(data, byte(c.Kind)), c.Number, c.Version, uint64(c.Offset))
 	return encodeSegments(data, c.Segments)
 }
 
 // DecodeRemoteChange reads what Encode writes.
 func DecodeRemoteChange(data []byte) (*RemoteChange, error) {
-	d := newDecoder(data)
+	d := format.NewDecoder(data)
 	kind := d.Uvarint()
 	c := &RemoteChange{
-		Kind: RemoteKind(kind), Number: d.Uvarint(), Version: d.Uvarint(), Offset: d.offset(),
+		Kind: RemoteKind(kind), Number: d.Uvarint(), Version: d.Uvarint(), Offset: d.Offset(),
 		Segments: decodeSegments(&d),
 	}
 	known := kind >= uint64(RemoteAdd) && kind <= uint64(RemoteAdopt)
@@ -119,6 +120,6 @@ func (t *remoteTable) adopt(c *RemoteChange, end protocol.Offset) {
 	t.segments = t.segments[t.reaching(c.Offset):]
 	if t.start = end; len(t.segments) > 0 {
 		t.start = max(c.Offset, t.segments[0].Base)
-		t.epochs = epochs{{0, t.start}}
+		t.epochs = format.Epochs{{Epoch: 0, Start: t.start}}
 	}
 }

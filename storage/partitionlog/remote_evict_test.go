@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 func wantEviction(t *testing.T, l *Log, local, allowed protocol.Offset) {
@@ -40,7 +41,7 @@ func TestAnEvictionWaitsForTheReplicasOwnConfirmation(t *testing.T) {
 
 	must(t, l.ConfirmRemote(segments))
 	wantEviction(t, l, to, to)
-	if waiting, done := state[0], checkpoint(t, l)[0]; waiting != stateVersionEviction || done != stateVersionRemote {
+	if waiting, done := state[0], checkpoint(t, l)[0]; waiting != format.StateVersionEviction || done != format.StateVersionRemote {
 		t.Errorf("got states of version %d and %d, want the new one only while records wait", waiting, done)
 	}
 	for _, replica := range []*Log{l, copied} {

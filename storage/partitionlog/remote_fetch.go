@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // RemoteFetch is a request to download the index or one part of a remote segment (remote fetch, KIP-405). The
@@ -16,7 +17,7 @@ type RemoteFetch struct {
 
 	key     partKey
 	part    partEntry
-	aborted abortedIndex
+	aborted format.AbortedIndex
 	adopted bool
 	start   protocol.Offset // of the log
 	cache   *PartCache
@@ -55,7 +56,7 @@ func (r *RemoteFetch) Check(data []byte) error {
 		_, err := decodeRemoteIndex(data, r.key.RemoteID)
 		return err
 	}
-	if int64(len(data)) != r.Bytes || crc32.Checksum(data, castagnoli) != r.part.crc {
+	if int64(len(data)) != r.Bytes || crc32.Checksum(data, format.Castagnoli) != r.part.crc {
 		return ErrChanged
 	}
 	return nil
@@ -129,40 +130,40 @@ func (r *RemoteFetch) removeEvicted() {
 type cachedPart struct {
 	key     partKey
 	view    View
-	aborted abortedIndex // of the whole remote segment
+	aborted format.AbortedIndex // of the whole remote segment
 }
 
 // describe returns the part that has these batches, with their indexes.
 func (r *RemoteFetch) describe(data []byte) (*cachedPart, error) {
 	p := &cachedPart{key: r.key, aborted: r.aborted}
-	b, next := newIndexBuilder(r.part.base), r.part.base
+	b, next := format.NewIndexBuilder(r.part.base), r.part.base
 	for len(data) > 0 {
 		h, ok := batch.PeekHeader(data)
-		if !ok || h.Size > len(data) || h.BaseOffset != next || !b.fits(h.LastOffset) {
+		if !ok || h.Size > len(data) || h.BaseOffset != next || !b.Fits(h.LastOffset) {
 			return nil, ErrChanged
 		}
 		if r.adopted {
 			h.LeaderEpoch = 0
 			batch.Batch(data).Stamp(h.BaseOffset, 0)
 		}
-		if h.LeaderEpoch > p.view.epochs.latest() {
-			p.view.epochs = p.view.epochs.with(h.LeaderEpoch, h.BaseOffset)
+		if h.LeaderEpoch > p.view.epochs.Latest() {
+			p.view.epochs = p.view.epochs.With(h.LeaderEpoch, h.BaseOffset)
 		}
-		b.addHeader(&h, defaultIndexIntervalBytes)
+		b.AddHeader(&h, defaultIndexIntervalBytes)
 		data, next = data[h.Size:], h.NextOffset()
 	}
 	if next != r.part.end {
 		return nil, ErrChanged
 	}
-	b.maybeAddTime()
+	b.MaybeAddTime()
 	cache := r.cache
 	f := &files{fs: cache.fs, dir: cache.dir, prefix: r.name, handles: cache.handles, cache: cache, part: p}
 	s := newSegment(f, r.part.base)
 	s.readOnly = true
-	s.pinIndex(b.indexes, b.current)
-	s.info.Store(new(b.sealed()))
+	s.pinIndex(b.Indexes, b.Current)
+	s.info.Store(new(b.Sealed()))
 	p.view.segments = []*Segment{s, newSegment(f, next)}
-	p.view.start, p.view.end, p.view.sealed = r.part.base, next, b.size
+	p.view.start, p.view.end, p.view.sealed = r.part.base, next, b.Size
 	p.view.active.maxTimestamp = batch.NoTimestamp
 	return p, nil
 }

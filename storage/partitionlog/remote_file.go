@@ -2,6 +2,7 @@ package partitionlog
 
 import (
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -18,14 +19,12 @@ const (
 	maxRemoteBytes = 256 << 20
 )
 
-func remoteName(number uint64) string { return fileName(protocol.Offset(number), suffixRemote) }
-
 // file returns the content of the file of a table.
-func (t *remoteTable) file() []byte { return withChecksum(t.encode([]byte{remoteVersion})) }
+func (t *remoteTable) file() []byte { return format.WithChecksum(t.encode([]byte{remoteVersion})) }
 
 // parseRemoteFile reads what file writes. It returns nil if that is damaged.
 func parseRemoteFile(data []byte) *remoteTable {
-	d := checked(data, remoteVersion)
+	d := format.Checked(data, remoteVersion)
 	if table := decodeTable(&d); d.Done() {
 		return table
 	}
@@ -38,16 +37,16 @@ func (c *capture) writeRemote() error {
 		return nil
 	}
 	c.files.note(&c.files.remotes, protocol.Offset(c.remote.number))
-	return c.files.replace(remoteName(c.remote.number), c.remote.file(), true)
+	return c.files.replace(format.RemoteName(c.remote.number), c.remote.file(), true)
 }
 
 // loadRemote reads the table that the state names.
 func (o *opening) loadRemote() error {
-	l, number := o.log, o.state.remote
+	l, number := o.log, o.state.Remote
 	if number == 0 {
 		return nil
 	}
-	name := l.files.path(remoteName(number))
+	name := l.files.path(format.RemoteName(number))
 	data, err := vfs.ReadFile(l.files.fs, name, maxRemoteBytes)
 	if err != nil {
 		return requiredFileError(name, err)
@@ -56,8 +55,8 @@ func (o *opening) loadRemote() error {
 	if table == nil || table.number != number {
 		return &CorruptError{File: name, Reason: "it is no table of remote segments"}
 	}
-	l.remote = table.from(o.state.remoteStart)
-	l.eviction.allowed = o.state.evictTo
+	l.remote = table.from(o.state.RemoteStart)
+	l.eviction.allowed = o.state.EvictTo
 	l.files.remoteDurable.Store(number)
 	return nil
 }
@@ -70,7 +69,7 @@ func recoverRemoteTable(number uint64, listed []RemoteSegment, start, local prot
 		t.start, t.end = max(start, listed[0].Base), listed[n-1].End
 		t.segments, t.firstGroup, t.bytes = listed, listed[0].Group, bytesOf(listed)
 		// The leader epochs of the evicted records are lost, as those of adopted segments are.
-		t.adoptedEnd, t.epochs = local, epochs{{0, t.start}}
+		t.adoptedEnd, t.epochs = local, format.Epochs{{Epoch: 0, Start: t.start}}
 	}
 	return t
 }

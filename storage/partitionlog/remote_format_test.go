@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"reflect"
 	"testing"
+
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Disks, buckets and logs of the first release hold these bytes. They must be read as they were meant for ever; a
@@ -37,14 +39,14 @@ func TestTheFirstFormatsOfRemoteSegmentsAreRead(t *testing.T) {
 
 	table := &remoteTable{
 		number: 4, version: 55, start: 10, end: 300, firstGroup: 3, restored: true, adoptedEnd: 100,
-		segments: segments, epochs: epochs{{0, 10}, {2, 100}}, bytes: 14000,
+		segments: segments, epochs: format.Epochs{{Epoch: 0, Start: 10}, {Epoch: 2, Start: 100}}, bytes: 14000,
 	}
-	d := checked(bytesOf(firstTable, table.file()), remoteVersion)
+	d := format.Checked(bytesOf(firstTable, table.file()), remoteVersion)
 	read := decodeTable(&d)
 	want(read, table, d.Failed())
 
 	index := &remoteIndex{
-		segment: segments[0], aborted: abortedIndex{}.with(abortedEntry{9, 20, 140, 141}),
+		segment: segments[0], aborted: format.AbortedIndex{}.With(format.AbortedEntry{Producer: 9, First: 20, Last: 140, Stable: 141}),
 		parts: []partEntry{{0, 60, 0, 3000, 1_700_000_000_000, 0x01020304}, {60, 100, 3000, 2000, -1, 0x05060708}},
 	}
 	x, err := decodeRemoteIndex(bytesOf(firstIndex, index.encode()), segments[0].RemoteID)
@@ -54,9 +56,9 @@ func TestTheFirstFormatsOfRemoteSegmentsAreRead(t *testing.T) {
 	c, err := DecodeRemoteChange(bytesOf(firstChange, change.Encode(nil)))
 	want(c, change, err != nil)
 
-	s := emptyState()
-	s.start, s.end, s.first, s.producersEnd, s.active = 300, 300, 300, 300, newIndexBuilder(300)
-	s.epochs, s.remote, s.remoteStart = epochs{{2, 300}}, 4, 10
-	decoded, err := decodeState(bytesOf(firstState, s.encode()))
+	s := format.EmptyState()
+	s.Start, s.End, s.First, s.ProducersEnd, s.Active = 300, 300, 300, 300, format.NewIndexBuilder(300)
+	s.Epochs, s.Remote, s.RemoteStart = format.Epochs{{Epoch: 2, Start: 300}}, 4, 10
+	decoded, err := format.DecodeState(bytesOf(firstState, s.Encode()))
 	want(decoded, s, err != nil)
 }

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // A remote segment is read in parts, each a run of whole batches. Its index says where they are:
@@ -35,7 +36,7 @@ const (
 type remoteIndex struct {
 	segment RemoteSegment
 	parts   []partEntry
-	aborted abortedIndex
+	aborted format.AbortedIndex
 }
 
 // partEntry describes a part.
@@ -60,7 +61,7 @@ func (x *remoteIndex) encode() []byte {
 		data = binary.AppendVarint(data, p.maxTimestamp)
 		data = binary.BigEndian.AppendUint32(data, p.crc)
 	}
-	return withChecksum(append(data, x.aborted...))
+	return format.WithChecksum(append(data, x.aborted...))
 }
 
 // ErrChanged says that bytes from a bucket are not those that were uploaded. They are not used.
@@ -68,7 +69,7 @@ var ErrChanged = errors.New("it is not what was uploaded: its checksum is wrong"
 
 // decodeRemoteIndex reads the index of a segment. Error: ErrChanged.
 func decodeRemoteIndex(data []byte, of RemoteID) (*remoteIndex, error) {
-	d := checked(data, remoteIndexVersion)
+	d := format.Checked(data, remoteIndexVersion)
 	segments := decodeSegments(&d)
 	if d.Failed() || len(segments) != 1 || segments[0].RemoteID != of {
 		return nil, ErrChanged
@@ -76,15 +77,15 @@ func decodeRemoteIndex(data []byte, of RemoteID) (*remoteIndex, error) {
 	x := &remoteIndex{segment: segments[0]}
 	last := partEntry{end: of.Base}
 	for n := d.Uvarint(); n > 0 && !d.Failed(); n-- {
-		p := partEntry{base: last.end, end: last.end + protocol.Offset(d.count())}
-		p.position, p.bytes = last.position+last.bytes, int64(d.count())
-		p.maxTimestamp, p.crc = d.Varint(), d.uint32()
+		p := partEntry{base: last.end, end: last.end + protocol.Offset(d.Int32())}
+		p.position, p.bytes = last.position+last.bytes, int64(d.Int32())
+		p.maxTimestamp, p.crc = d.Varint(), d.Uint32()
 		d.FailIf(p.end <= p.base || p.bytes == 0)
 		x.parts, last = append(x.parts, p), p
 	}
 	x.aborted = d.Rest()
 	whole := last.end == of.End && last.position+last.bytes == x.segment.Bytes
-	if d.Failed() || !whole || len(x.aborted)%abortedEntrySize != 0 {
+	if d.Failed() || !whole || len(x.aborted)%format.AbortedEntrySize != 0 {
 		return nil, ErrChanged
 	}
 	return x, nil

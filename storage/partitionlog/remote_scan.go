@@ -4,6 +4,7 @@ import (
 	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // RemoteScan reads a remote segment from its objects alone, without a log that refers to it.
@@ -28,7 +29,7 @@ func (s RemoteScan) Parts(from protocol.Offset, fn func([]byte, []AbortedTransac
 		if err := s.ReadAt(data, part.position); err != nil {
 			return err
 		}
-		if crc32.Checksum(data, castagnoli) != part.crc {
+		if crc32.Checksum(data, format.Castagnoli) != part.crc {
 			return ErrChanged
 		}
 		if err := fn(data, abortedBetween(index.aborted, part.base, part.end)); err != nil {
@@ -39,13 +40,13 @@ func (s RemoteScan) Parts(from protocol.Offset, fn func([]byte, []AbortedTransac
 }
 
 // abortedBetween returns the aborted transactions that may have records from one offset up to another.
-func abortedBetween(x abortedIndex, from, to protocol.Offset) (found []AbortedTransaction) {
-	for n := x.reaching(from); n < x.entries(); n++ {
-		e := x.entry(n)
-		if e.first < to {
-			found = append(found, AbortedTransaction{e.producer, e.first})
+func abortedBetween(x format.AbortedIndex, from, to protocol.Offset) (found []AbortedTransaction) {
+	for n := x.Reaching(from); n < x.Entries(); n++ {
+		e := x.Entry(n)
+		if e.First < to {
+			found = append(found, AbortedTransaction{e.Producer, e.First})
 		}
-		if e.stable >= to {
+		if e.Stable >= to {
 			break
 		}
 	}

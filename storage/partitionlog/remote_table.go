@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Origin identifies the partition that a remote segment belongs to.
@@ -51,7 +52,7 @@ type remoteTable struct {
 	restored   bool
 	adoptedEnd protocol.Offset
 	segments   []RemoteSegment // their ends ascend and lie above start
-	epochs     epochs          // of the whole log at the last change
+	epochs     format.Epochs   // of the whole log at the last change
 	bytes      int64
 }
 
@@ -82,7 +83,7 @@ func (t *remoteTable) from(start protocol.Offset) *remoteTable {
 		return t
 	}
 	next, gone := *t, t.reaching(start)
-	next.start, next.end, next.epochs = start, max(t.end, start), t.epochs.from(start)
+	next.start, next.end, next.epochs = start, max(t.end, start), t.epochs.From(start)
 	next.segments, next.bytes = t.segments[gone:], t.bytes-bytesOf(t.segments[:gone])
 	return &next
 }
@@ -137,22 +138,22 @@ func bytesOf(segments []RemoteSegment) (bytes int64) {
 //	  bytes                       varint
 //	  max timestamp, uploaded     zigzag varint   each less that of the one before
 func (t *remoteTable) encode(data []byte) []byte {
-	data = appendUvarints(data, t.number, t.version, uint64(t.start), uint64(t.end))
-	data = binary.AppendUvarint(append(data, flag(t.restored)), uint64(t.adoptedEnd))
+	data = format.AppendUvarints(data, t.number, t.version, uint64(t.start), uint64(t.end))
+	data = binary.AppendUvarint(append(data, format.Flag(t.restored)), uint64(t.adoptedEnd))
 	data = binary.AppendUvarint(data, uint64(t.firstGroup))
-	return encodeSegments(t.epochs.encode(data), t.segments)
+	return encodeSegments(t.epochs.Encode(data), t.segments)
 }
 
 // decodeTable reads what remoteTable.encode writes.
-func decodeTable(d *decoder) *remoteTable {
-	t := &remoteTable{number: d.Uvarint(), version: d.Uvarint(), start: d.offset(), end: d.offset()}
-	t.restored, t.adoptedEnd, t.firstGroup = d.UvarintUpTo(1) == 1, d.offset(), uint32(d.Uvarint())
-	t.epochs, t.segments = d.epochs(), decodeSegments(d)
+func decodeTable(d *format.Decoder) *remoteTable {
+	t := &remoteTable{number: d.Uvarint(), version: d.Uvarint(), start: d.Offset(), end: d.Offset()}
+	t.restored, t.adoptedEnd, t.firstGroup = d.UvarintUpTo(1) == 1, d.Offset(), uint32(d.Uvarint())
+	t.epochs, t.segments = d.Epochs(), decodeSegments(d)
 	t.bytes = bytesOf(t.segments)
 	inside := !slices.ContainsFunc(t.segments, func(s RemoteSegment) bool {
 		return s.End <= t.start || s.End > t.end
 	})
-	d.FailIf(t.number == 0 || t.start > t.end || !inside || !t.epochs.valid())
+	d.FailIf(t.number == 0 || t.start > t.end || !inside || !t.epochs.Valid())
 	return t
 }
 
@@ -161,7 +162,7 @@ func encodeSegments(data []byte, segments []RemoteSegment) []byte {
 	before := RemoteSegment{}
 	for _, s := range segments {
 		data = binary.AppendVarint(data, int64(s.Base-before.End))
-		data = appendUvarints(data, int64(s.End-s.Base), int64(s.Owner), int64(s.Group))
+		data = format.AppendUvarints(data, int64(s.End-s.Base), int64(s.Owner), int64(s.Group))
 		data = binary.BigEndian.AppendUint32(data, s.Unique)
 		data = binary.AppendUvarint(data, uint64(s.Bytes))
 		data = binary.AppendVarint(data, s.MaxTimestamp-before.MaxTimestamp)
@@ -175,15 +176,15 @@ func encodeSegments(data []byte, segments []RemoteSegment) []byte {
 const minEncodedSegment = 11
 
 // decodeSegments reads what encodeSegments writes.
-func decodeSegments(d *decoder) []RemoteSegment {
+func decodeSegments(d *format.Decoder) []RemoteSegment {
 	n := d.Count(minEncodedSegment)
 	segments := make([]RemoteSegment, 0, n)
 	for before := (RemoteSegment{}); n > 0 && !d.Failed(); n-- {
 		var s RemoteSegment
 		s.Base = before.End + protocol.Offset(d.Varint())
-		s.End = s.Base + d.offset()
+		s.End = s.Base + d.Offset()
 		s.Owner, s.Group = uint32(d.Uvarint()), uint32(d.Uvarint())
-		s.Unique, s.Bytes = d.uint32(), int64(d.count())
+		s.Unique, s.Bytes = d.Uint32(), int64(d.Int32())
 		s.MaxTimestamp, s.Uploaded = before.MaxTimestamp+d.Varint(), before.Uploaded+d.Varint()
 		d.FailIf(s.Base < 0 || s.End <= s.Base || s.End <= before.End)
 		segments, before = append(segments, s), s

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -280,7 +281,7 @@ func playTiered(t *testing.T, rng *rand.Rand) {
 	checkpoint(t, r.log)
 	names, err := r.fs.List(testDir)
 	must(t, err)
-	if tables := slices.DeleteFunc(names, func(n string) bool { return !strings.HasSuffix(n, suffixRemote) }); len(tables) > 1 {
+	if tables := slices.DeleteFunc(names, func(n string) bool { return !strings.HasSuffix(n, format.SuffixRemote) }); len(tables) > 1 {
 		t.Errorf("got %v, want the newest table alone", tables)
 	}
 }
@@ -551,9 +552,9 @@ func FuzzRemoteFormats(f *testing.F) {
 	f.Add(s.indexes[id][1 : len(s.indexes[id])-4])
 	f.Add((&RemoteChange{Kind: RemoteAdopt, Number: 1, Segments: v.Remote().Segments}).Encode(nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		d := newDecoder(data)
+		d := format.NewDecoder(data)
 		if table := decodeTable(&d); !d.Failed() {
-			again := newDecoder(table.encode(nil))
+			again := format.NewDecoder(table.encode(nil))
 			if !bytes.Equal(decodeTable(&again).encode(nil), table.encode(nil)) || again.Failed() {
 				t.Error("a table reads differently the second time")
 			}
@@ -563,7 +564,7 @@ func FuzzRemoteFormats(f *testing.F) {
 				t.Error(err)
 			}
 		}
-		if x, err := decodeRemoteIndex(withChecksum(append([]byte{remoteIndexVersion}, data...)), id); err == nil {
+		if x, err := decodeRemoteIndex(format.WithChecksum(append([]byte{remoteIndexVersion}, data...)), id); err == nil {
 			if x.reaching(id.End-1) != len(x.parts)-1 {
 				t.Error("the parts do not reach to the end")
 			}

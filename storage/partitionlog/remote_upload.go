@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // maxUploadBytes bounds a remote segment, so that an upload that fails has not cost much. A larger local
@@ -23,7 +24,7 @@ type Upload struct {
 	Region Region
 
 	parts   []partEntry
-	aborted abortedIndex
+	aborted format.AbortedIndex
 }
 
 // Index returns the content of the segment's index.
@@ -48,7 +49,7 @@ func (v *View) Pack(to protocol.Offset, seen io.Writer) (*Upload, error) {
 	u := &Upload{Region: region}
 	if err = u.divide(from, seen); err == nil {
 		err = v.eachAborted(from, func() (protocol.Offset, error) { return u.Segment.End, nil },
-			func(e abortedEntry) { u.aborted = u.aborted.with(e) })
+			func(e format.AbortedEntry) { u.aborted = u.aborted.With(e) })
 	}
 	if err != nil {
 		region.Release()
@@ -120,6 +121,6 @@ func (u *Upload) take(h *batch.Header, data []byte) {
 	}
 	p, s := &u.parts[len(u.parts)-1], &u.Segment
 	p.end, p.bytes, p.maxTimestamp = h.NextOffset(), p.bytes+int64(h.Size), max(p.maxTimestamp, h.MaxTimestamp)
-	p.crc = crc32.Update(p.crc, castagnoli, data)
+	p.crc = crc32.Update(p.crc, format.Castagnoli, data)
 	s.End, s.Bytes, s.MaxTimestamp = p.end, s.Bytes+int64(h.Size), max(s.MaxTimestamp, h.MaxTimestamp)
 }

@@ -2,6 +2,7 @@ package partitionlog
 
 import (
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Remote says what a log has in a bucket.
@@ -59,18 +60,18 @@ func (v *View) coldSegments() []RemoteSegment {
 }
 
 // history returns the leader epochs of the whole log.
-func (v *View) history() epochs {
+func (v *View) history() format.Epochs {
 	if !v.tiered() {
 		return v.epochs
 	}
-	var all epochs
+	var all format.Epochs
 	for _, e := range v.remote.epochs {
 		if e.Start < v.start {
 			all = append(all, e)
 		}
 	}
 	for _, e := range v.epochs {
-		if e.Epoch > all.latest() {
+		if e.Epoch > all.Latest() {
 			all = append(all, e)
 		}
 	}

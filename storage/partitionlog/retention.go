@@ -32,7 +32,7 @@ func (l *Log) advanceStart(start protocol.Offset) error {
 	if start <= l.start {
 		return nil
 	}
-	if start == l.end && l.local.active.size > 0 && l.local.replay.over(l.end, l.local.active.size) {
+	if start == l.end && l.local.active.Size > 0 && l.local.replay.over(l.end, l.local.active.Size) {
 		if err := l.local.load(l.View()); err != nil {
 			return l.files.fail(err)
 		}
@@ -41,7 +41,7 @@ func (l *Log) advanceStart(start protocol.Offset) error {
 		}
 	}
 	l.start = start
-	l.epochs = l.epochs.from(start)
+	l.epochs = l.epochs.From(start)
 	l.local.retire(l.start)
 	l.publish()
 	return nil
@@ -103,7 +103,7 @@ func (sp *span) olderThan(now, retention int64) bool {
 	if err != nil {
 		return false
 	}
-	youngest := info.maxTimestamp
+	youngest := info.MaxTimestamp
 	if youngest < 0 {
 		written, err := sp.writtenAt()
 		if err != nil {

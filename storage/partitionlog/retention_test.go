@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -107,7 +108,7 @@ func TestRemovedFilesStayUntilTheCheckpointAndWhileTheyAreRead(t *testing.T) {
 	sending, err := old.Read(0, 1<<20, true)
 	must(t, err)
 	must(t, l.AdvanceStart(4))
-	if names := list(t, fs); !slices.Contains(names, fileName(0, suffixLog)) {
+	if names := list(t, fs); !slices.Contains(names, format.FileName(0, format.SuffixLog)) {
 		t.Errorf("the file is gone before the checkpoint: %v", names)
 	}
 	// A crash now goes back to where the segments were part of the log.
@@ -117,7 +118,7 @@ func TestRemovedFilesStayUntilTheCheckpointAndWhileTheyAreRead(t *testing.T) {
 	}
 	checkpoint(t, l)
 	for _, name := range list(t, fs) {
-		if base, suffix, ok := parseName(name); ok && suffix != suffixSnapshot && base < 4 {
+		if base, suffix, ok := format.ParseName(name); ok && suffix != format.SuffixSnapshot && base < 4 {
 			t.Errorf("%s is still there after the checkpoint", name)
 		}
 	}

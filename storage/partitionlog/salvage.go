@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -70,12 +71,12 @@ type Salvage struct {
 	MaxProducerID int64
 
 	in         SalvageInput
-	state      state
+	state      format.State
 	names      []string       // in the directory
 	foreign    bool           // the directory belongs to another topic
 	producers  *producerTable // nil if the table is lost
 	remote     *remoteTable
-	progress   compactionProgress
+	progress   format.CompactionProgress
 	segments   []*salvageSegment
 	gaps       []salvageGap
 	txns       salvageTransactions
@@ -86,14 +87,14 @@ type Salvage struct {
 
 // salvageSegment is a segment as the checkpoint, the manifest or the names of the files describe it.
 type salvageSegment struct {
-	manifestEntry // the end of the last one is openEnd
-	ranges        sharedRanges
-	fileBytes     int64
-	intactBytes   int64
-	rewrite       bool
-	indexIntact   bool
-	hole          *erasure    // nil if nothing is erased
-	rest          batch.Batch // of the batch that the hole cuts
+	format.ManifestEntry // the end of the last one is openEnd
+	ranges               format.SharedRanges
+	fileBytes            int64
+	intactBytes          int64
+	rewrite              bool
+	indexIntact          bool
+	hole                 *format.Erasure // nil if nothing is erased
+	rest                 batch.Batch     // of the batch that the hole cuts
 }
 
 const openEnd = protocol.Offset(math.MaxInt64)
@@ -102,13 +103,13 @@ const openEnd = protocol.Offset(math.MaxInt64)
 // passes a file system that discards changes.
 func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
 	in.Config = withDefaults(in.Config)
-	s := &Salvage{in: in, state: emptyState()}
+	s := &Salvage{in: in, state: format.EmptyState()}
 	if in.State != nil {
-		if s.state, err = decodeState(in.State); err != nil {
+		if s.state, err = format.DecodeState(in.State); err != nil {
 			return nil, err
 		}
 	}
-	s.start, s.MaxEpoch = s.state.start, max(0, s.state.epochs.latest())
+	s.start, s.MaxEpoch = s.state.Start, max(0, s.state.Epochs.Latest())
 	if err := s.readDirectory(); err != nil {
 		return nil, err
 	}
@@ -119,15 +120,15 @@ func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
 			return nil, err
 		}
 		segment.rewrite = segment.rewrite || segment.fileBytes > segment.intactBytes ||
-			segment.known && segment.size != segment.intactBytes
+			segment.Known && segment.Size != segment.intactBytes
 	}
 	s.decideTransactions()
 	return s, s.err
 }
 
 func (s *Salvage) noteBatch(segment *salvageSegment, b batch.Batch, inPlace bool) error {
-	if !inPlace && segment.ranges.holding(b.BaseOffset()) != nil && b.BaseOffset() >= s.state.start {
-		s.harmless(fileName(segment.base, suffixLog), "batches are damaged, but have an intact copy")
+	if !inPlace && segment.ranges.Holding(b.BaseOffset()) != nil && b.BaseOffset() >= s.state.Start {
+		s.harmless(format.FileName(segment.Base, format.SuffixLog), "batches are damaged, but have an intact copy")
 	}
 	segment.rewrite = segment.rewrite || !inPlace
 	segment.intactBytes += int64(len(b))
@@ -141,10 +142,10 @@ func (s *Salvage) noteBatch(segment *salvageSegment, b batch.Batch, inPlace bool
 
 func (s *Salvage) noteGap(segment *salvageSegment, g salvageGap) error {
 	segment.rewrite, s.gaps = true, append(s.gaps, g)
-	if g.next <= s.state.start {
+	if g.next <= s.state.Start {
 		return nil // These records are deleted, and may be erased.
 	}
-	f := SalvageFinding{File: g.file, Reason: g.reason, Base: max(g.base, s.state.start)}
+	f := SalvageFinding{File: g.file, Reason: g.reason, Base: max(g.base, s.state.Start)}
 	if uploaded := s.remote.between(f.Base, g.next); len(uploaded) > 0 && !s.in.IgnoreBucket {
 		s.start = uploaded[len(uploaded)-1].End
 		f.Next, f.Uploaded = min(g.next, s.start), true
@@ -199,10 +200,10 @@ func (s *Salvage) Bytes() int64 {
 
 // TryOpen returns why a start cannot open the log as it is. fs must discard changes.
 func (s *Salvage) TryOpen(fs vfs.FS) error {
-	if s.in.State == nil && !s.has(nameEpochs) {
+	if s.in.State == nil && !s.has(format.NameEpochs) {
 		return nil
 	}
-	if exists, _ := Exists(fs, s.in.Dir); !exists && !s.state.shared.noDirectory {
+	if exists, _ := Exists(fs, s.in.Dir); !exists && !s.state.Shared.NoDirectory {
 		return &CorruptError{File: s.in.Dir, Reason: "it is missing"}
 	}
 	l, err := Open(fs, s.in.Dir, NewShared(s.in.Stores[0]).Attach(s.in.Config, s.in.Group), s.in.State, Boot)

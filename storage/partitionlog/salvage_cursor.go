@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // salvageCursor finds the intact batches of a segment file, by ascending offset. It needs no index.
@@ -12,7 +13,7 @@ type salvageCursor struct {
 	walk    *salvageWalk
 	segment *salvageSegment
 	name    string
-	reader  scanner
+	reader  format.Scanner
 	// at is where the batch with the offset base begins, or should begin. base is openEnd if there is no more.
 	at   SegmentPosition
 	base protocol.Offset
@@ -20,20 +21,20 @@ type salvageCursor struct {
 
 func (w *salvageWalk) openCursor(segment *salvageSegment) *salvageCursor {
 	c := &salvageCursor{
-		walk: w, segment: segment, name: path.Join(w.in.Dir, fileName(segment.base, suffixLog)), base: segment.base,
+		walk: w, segment: segment, name: path.Join(w.in.Dir, format.FileName(segment.Base, format.SuffixLog)), base: segment.Base,
 	}
 	size := segment.fileBytes
 	file, err := w.in.FS.Open(c.name)
 	if w.check(err); err != nil {
-		file, size = unopenedFile{err: err}, 0
+		file, size = format.UnopenedFile{Err: err}, 0
 	}
-	c.reader = newScanner(file, size, scanBufferSize)
+	c.reader = format.NewScanner(file, size, format.ScanBufferSize)
 	return c
 }
 
 func (c *salvageCursor) close() {
-	_ = c.reader.file.Close() // It was only read.
-	c.reader.close()
+	_ = c.reader.File.Close() // It was only read.
+	c.reader.Close()
 }
 
 // find is salvageWalk.find for the file.
@@ -63,21 +64,21 @@ func (c *salvageCursor) find(g *salvageGap, position int64) (b batch.Batch, inPl
 }
 
 func (c *salvageCursor) header(at SegmentPosition) (batch.Header, bool) {
-	data, _ := c.reader.bytes(at, batch.HeaderSize) // Unreadable bytes are no header.
+	data, _ := c.reader.Bytes(at, batch.HeaderSize) // Unreadable bytes are no header.
 	return batch.PeekHeader(data)
 }
 
 // read returns the batch of a header, or nil if it is damaged.
 func (c *salvageCursor) read(at SegmentPosition, h batch.Header) batch.Batch {
-	if at+int64(h.Size) > c.reader.limit || !c.walk.accepts(c.segment, h, h.BaseOffset) {
+	if at+int64(h.Size) > c.reader.Limit || !c.walk.accepts(c.segment, h, h.BaseOffset) {
 		return nil
 	}
 	var b batch.Batch
-	if h.Size <= scanBufferSize {
-		b, _ = c.reader.bytes(at, h.Size)
-	} else if sum, err := c.reader.crc(at, h.Size); err == nil && sum == h.CRC { // A wrong size takes no memory.
+	if h.Size <= format.ScanBufferSize {
+		b, _ = c.reader.Bytes(at, h.Size)
+	} else if sum, err := c.reader.CRC(at, h.Size); err == nil && sum == h.CRC { // A wrong size takes no memory.
 		b = c.walk.take(h.Size)
-		n, _ := c.reader.file.ReadAt(b, at)
+		n, _ := c.reader.File.ReadAt(b, at)
 		b = b[:n]
 	}
 	if len(b) != h.Size || !b.VerifyCRC() {
@@ -89,11 +90,11 @@ func (c *salvageCursor) read(at SegmentPosition, h batch.Header) batch.Batch {
 // isFollowed reports whether what follows a batch confirms its size and its offsets.
 func (c *salvageCursor) isFollowed(at SegmentPosition, h batch.Header) bool {
 	at += int64(h.Size)
-	if r := c.segment.ranges.holding(h.NextOffset()); r != nil && r.from == at {
-		return r.base == h.NextOffset()
+	if r := c.segment.ranges.Holding(h.NextOffset()); r != nil && r.From == at {
+		return r.Base == h.NextOffset()
 	}
-	if at == c.reader.limit || at == c.segment.size {
-		return h.NextOffset() == c.segment.end || countAgrees(h) && h.NextOffset() < c.segment.end
+	if at == c.reader.Limit || at == c.segment.Size {
+		return h.NextOffset() == c.segment.End || countAgrees(h) && h.NextOffset() < c.segment.End
 	}
 	next, ok := c.header(at)
 	return ok && next.BaseOffset == h.NextOffset()
@@ -102,7 +103,7 @@ func (c *salvageCursor) isFollowed(at SegmentPosition, h batch.Header) bool {
 // search moves on to the next intact batch after a damaged one. The value of a record may be a batch too, so
 // a neighbour has to confirm it.
 func (c *salvageCursor) search(damaged batch.Header) {
-	for at := range c.reader.candidates(c.at+batch.HeaderSize, c.reader.limit) {
+	for at := range c.reader.Candidates(c.at+batch.HeaderSize, c.reader.Limit) {
 		h, ok := c.header(at)
 		adjacent := at == c.at+int64(damaged.Size) && h.BaseOffset == c.base+protocol.Offset(damaged.Count)
 		if ok && h.BaseOffset > c.base && c.walk.accepts(c.segment, h, h.BaseOffset) &&

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -25,25 +26,25 @@ func (s *Salvage) readDirectory() (err error) {
 		return err
 	}
 	id, _ = TopicIDOf(s.in.FS, s.in.Dir) // Settle may have replaced the directory.
-	if s.in.State != nil && !s.state.shared.noDirectory && id != s.in.Config.TopicID {
-		s.harmless(nameMetadata, "it is missing, damaged or that of another topic")
+	if s.in.State != nil && !s.state.Shared.NoDirectory && id != s.in.Config.TopicID {
+		s.harmless(format.NameMetadata, "it is missing, damaged or that of another topic")
 	}
 	// leader-epoch-checkpoint is not checked: it is only for Kafka's tools, and a power failure may tear it.
-	if !s.readOptional(nameProgress, maxProgressBytes, func(data []byte) (err error) {
-		s.progress, err = parseProgress(data)
+	if !s.readOptional(format.NameProgress, format.MaxProgressBytes, func(data []byte) (err error) {
+		s.progress, err = format.ParseProgress(data)
 		return err
 	}) {
-		s.progress = compactionProgress{purged: s.state.end}
-	} else if s.has(namePurged) && !s.has(nameProgress) {
-		s.harmless(nameProgress, "it is missing")
-		s.progress = compactionProgress{purged: s.state.end}
+		s.progress = format.CompactionProgress{Purged: s.state.End}
+	} else if s.has(format.NamePurged) && !s.has(format.NameProgress) {
+		s.harmless(format.NameProgress, "it is missing")
+		s.progress = format.CompactionProgress{Purged: s.state.End}
 	}
-	var manifest []manifestEntry
-	s.readOptional(nameManifest, maxManifestBytes, func(data []byte) (err error) {
-		manifest, err = parseManifest(data)
+	var manifest []format.ManifestEntry
+	s.readOptional(format.NameManifest, format.MaxManifestBytes, func(data []byte) (err error) {
+		manifest, err = format.ParseManifest(data)
 		return err
 	})
-	s.in.Tail.Stale = s.in.Tail.Stale || s.in.State == nil && s.has(nameEpochs)
+	s.in.Tail.Stale = s.in.Tail.Stale || s.in.State == nil && s.has(format.NameEpochs)
 	s.listSegments(manifest)
 	s.readProducers()
 	return s.readRemote()
@@ -97,7 +98,7 @@ func (s *Salvage) readOptional(name string, limit int64, parse func([]byte) erro
 // numbered returns the numbers in the names of the files with a suffix, ascending.
 func (s *Salvage) numbered(suffix string) (numbers []protocol.Offset) {
 	for _, name := range s.names {
-		if number, found, _ := parseName(name); found == suffix && !s.foreign {
+		if number, found, _ := format.ParseName(name); found == suffix && !s.foreign {
 			numbers = append(numbers, number)
 		}
 	}
@@ -105,7 +106,7 @@ func (s *Salvage) numbered(suffix string) (numbers []protocol.Offset) {
 }
 
 func (s *Salvage) fileBytes(base protocol.Offset) int64 {
-	info, err := s.in.FS.Stat(path.Join(s.in.Dir, fileName(base, suffixLog)))
+	info, err := s.in.FS.Stat(path.Join(s.in.Dir, format.FileName(base, format.SuffixLog)))
 	if err != nil || s.foreign {
 		return 0
 	}
@@ -114,33 +115,33 @@ func (s *Salvage) fileBytes(base protocol.Offset) int64 {
 
 // listSegments divides the offsets into segments. The last one has what follows the checkpoint. If that is
 // stale, the manifest and the files may know more than it.
-func (s *Salvage) listSegments(manifest []manifestEntry) {
-	stale, active := s.in.Tail.Stale, &s.state.active
+func (s *Salvage) listSegments(manifest []format.ManifestEntry) {
+	stale, active := s.in.Tail.Stale, &s.state.Active
 	known := map[protocol.Offset]*salvageSegment{}
-	for _, e := range s.state.shared.closed {
-		known[e.base] = &salvageSegment{manifestEntry: e, ranges: s.state.shared.between(e.base, e.end)}
+	for _, e := range s.state.Shared.Closed {
+		known[e.Base] = &salvageSegment{ManifestEntry: e, ranges: s.state.Shared.Between(e.Base, e.End)}
 	}
-	bases := append(s.numbered(suffixLog), active.base)
-	if active.size > 0 {
-		e := manifestEntry{active.base, s.state.end, sealedInfo{size: active.size, mark: active.current}}
-		e.known = !stale || s.fileBytes(e.base) <= e.size
-		known[e.base] = &salvageSegment{manifestEntry: e, ranges: s.state.shared.between(e.base, e.end)}
+	bases := append(s.numbered(format.SuffixLog), active.Base)
+	if active.Size > 0 {
+		e := format.ManifestEntry{Base: active.Base, End: s.state.End, SealedInfo: format.SealedInfo{Size: active.Size, Mark: active.Current}}
+		e.Known = !stale || s.fileBytes(e.Base) <= e.Size
+		known[e.Base] = &salvageSegment{ManifestEntry: e, ranges: s.state.Shared.Between(e.Base, e.End)}
 	}
 	for _, e := range manifest {
-		if stale || known[e.base] == nil && e.end <= active.base {
-			known[e.base] = &salvageSegment{manifestEntry: e}
+		if stale || known[e.Base] == nil && e.End <= active.Base {
+			known[e.Base] = &salvageSegment{ManifestEntry: e}
 		}
 	}
 	bases = append(slices.AppendSeq(bases, maps.Keys(known)), openEnd)
 	slices.Sort(bases)
-	for base := s.state.first; base != openEnd; base = s.segments[len(s.segments)-1].end {
+	for base := s.state.First; base != openEnd; base = s.segments[len(s.segments)-1].End {
 		segment := cmp.Or(known[base], new(salvageSegment))
-		segment.base, segment.fileBytes = base, s.fileBytes(base)
-		if !stale && base >= s.state.end {
-			segment.end, segment.fileBytes = openEnd, 0
-		} else if !segment.known {
+		segment.Base, segment.fileBytes = base, s.fileBytes(base)
+		if !stale && base >= s.state.End {
+			segment.End, segment.fileBytes = openEnd, 0
+		} else if !segment.Known {
 			next, _ := slices.BinarySearch(bases, base+1)
-			segment.end = bases[next]
+			segment.End = bases[next]
 		}
 		s.readHole(segment)
 		s.segments = append(s.segments, segment)
@@ -149,49 +150,49 @@ func (s *Salvage) listSegments(manifest []manifestEntry) {
 
 // readHole reads <base>.erased. If its batch is damaged, a repair may have put that into the segment again.
 func (s *Salvage) readHole(segment *salvageSegment) {
-	data := s.read(fileName(segment.base, suffixErased), maxSegmentBytes)
-	hole := parseErasure(data, int64(len(data)))
+	data := s.read(format.FileName(segment.Base, format.SuffixErased), format.MaxSegmentBytes)
+	hole := format.ParseErasure(data, int64(len(data)))
 	if hole == nil {
 		return
 	}
-	rest := data[erasedHeaderBytes:min(int64(len(data)), erasedHeaderBytes+hole.restBytes)]
-	if len(rest) > 0 && hole.isRest(rest) {
+	rest := data[format.ErasedHeaderBytes:min(int64(len(data)), format.ErasedHeaderBytes+hole.RestBytes)]
+	if len(rest) > 0 && hole.IsRest(rest) {
 		segment.rest = rest
 	} else {
-		hole.end = hole.cut
+		hole.End = hole.Cut
 	}
-	s.start = max(s.start, hole.start)
-	segment.hole, segment.rewrite, s.state.start = hole, true, s.start
+	s.start = max(s.start, hole.Start)
+	segment.hole, segment.rewrite, s.state.Start = hole, true, s.start
 }
 
 // checkIndexes compares the index files of a segment with their checksums, and notes the aborted
 // transactions. The other two indexes are written lazily, so they may be short.
 func (s *Salvage) checkIndexes(segment *salvageSegment) {
-	if !segment.known && segment.base != s.state.active.base && segment.base < s.state.end {
-		s.txns.knownFrom = segment.end
+	if !segment.Known && segment.Base != s.state.Active.Base && segment.Base < s.state.End {
+		s.txns.knownFrom = segment.End
 	}
-	segment.indexIntact = segment.known
-	for _, index := range segment.mark.files() {
-		name := fileName(segment.base, index.suffix)
-		data := s.read(name, maxSegmentBytes)
-		intact := index.begins(data)
+	segment.indexIntact = segment.Known
+	for _, index := range segment.Mark.Files() {
+		name := format.FileName(segment.Base, index.Suffix)
+		data := s.read(name, format.MaxSegmentBytes)
+		intact := index.Begins(data)
 		segment.indexIntact = segment.indexIntact && intact
-		if !intact && (len(data) >= index.size || data == nil && s.has(name) || index.suffix == suffixTxn) {
+		if !intact && (len(data) >= index.Size || data == nil && s.has(name) || index.Suffix == format.SuffixTxn) {
 			s.harmless(name, reasonDerived)
 		}
-		if index.suffix == suffixTxn && intact {
-			s.txns.addAborted(data[:index.size])
-		} else if index.suffix == suffixTxn {
-			s.txns.knownFrom = segment.end
+		if index.Suffix == format.SuffixTxn && intact {
+			s.txns.addAborted(data[:index.Size])
+		} else if index.Suffix == format.SuffixTxn {
+			s.txns.knownFrom = segment.End
 		}
 	}
 }
 
 func (s *Salvage) readProducers() {
 	var err error
-	limit, name := s.in.Config.MaxProducers, fileName(s.state.snapshotOffset, suffixSnapshot)
-	if s.state.snapshotOffset == protocol.NoOffset {
-		s.producers, err = parseInlineProducers(s.state.shared.producers, limit)
+	limit, name := s.in.Config.MaxProducers, format.FileName(s.state.SnapshotOffset, format.SuffixSnapshot)
+	if s.state.SnapshotOffset == protocol.NoOffset {
+		s.producers, err = parseInlineProducers(s.state.Shared.Producers, limit)
 	} else {
 		s.producers, err = parseSnapshot(s.read(name, maxSnapshotBytes), limit)
 	}
@@ -204,14 +205,14 @@ func (s *Salvage) readProducers() {
 
 // readRemote reads the table of remote segments. A later table replaces a lost one, and else the bucket does.
 func (s *Salvage) readRemote() error {
-	wanted := s.state.remote
+	wanted := s.state.Remote
 	if wanted == 0 && !s.in.Tail.Stale {
 		return nil
 	}
-	for _, number := range s.numbered(suffixRemote) {
-		table := parseRemoteFile(s.read(remoteName(uint64(number)), maxRemoteBytes))
+	for _, number := range s.numbered(format.SuffixRemote) {
+		table := parseRemoteFile(s.read(format.RemoteName(uint64(number)), maxRemoteBytes))
 		if table != nil && (table.number == wanted || table.number > wanted && s.in.Tail.Stale) {
-			s.remote = table.from(s.state.remoteStart)
+			s.remote = table.from(s.state.RemoteStart)
 		}
 	}
 	if s.remote != nil || wanted == 0 {
@@ -221,18 +222,18 @@ func (s *Salvage) readRemote() error {
 	if s.in.ListBucket != nil && !s.in.IgnoreBucket {
 		listed, err := s.in.ListBucket()
 		if err != nil {
-			return fmt.Errorf("%s is damaged, and the bucket cannot replace it: %w", remoteName(wanted), err)
+			return fmt.Errorf("%s is damaged, and the bucket cannot replace it: %w", format.RemoteName(wanted), err)
 		}
 		uploaded = slices.DeleteFunc(listed, func(r RemoteSegment) bool {
-			return r.End <= s.state.remoteStart || r.End > s.state.end
+			return r.End <= s.state.RemoteStart || r.End > s.state.End
 		})
 	}
 	f := SalvageFinding{
-		File: path.Join(s.in.Dir, remoteName(wanted)), Reason: "the table of remote segments is missing or damaged",
+		File: path.Join(s.in.Dir, format.RemoteName(wanted)), Reason: "the table of remote segments is missing or damaged",
 	}
-	s.remote = recoverRemoteTable(wanted, uploaded, s.state.remoteStart, s.state.start)
-	if kept := min(s.remote.start, s.state.start); s.state.remoteStart < kept {
-		f.Base, f.Next = s.state.remoteStart, kept
+	s.remote = recoverRemoteTable(wanted, uploaded, s.state.RemoteStart, s.state.Start)
+	if kept := min(s.remote.start, s.state.Start); s.state.RemoteStart < kept {
+		f.Base, f.Next = s.state.RemoteStart, kept
 	}
 	s.add(f)
 	return nil
@@ -240,15 +241,15 @@ func (s *Salvage) readRemote() error {
 
 // Describes reports whether a State that does not name its directory agrees with the files in dir.
 func Describes(checkpoint State, fs vfs.FS, dir string) bool {
-	s, err := decodeState(checkpoint)
-	if err != nil || s.shared.used() {
+	s, err := format.DecodeState(checkpoint)
+	if err != nil || s.Shared.Used() {
 		return false
 	}
-	if s.active.size == 0 {
-		text, _ := vfs.ReadFile(fs, path.Join(dir, nameEpochs), maxEpochsFileBytes)
-		return bytes.Equal(text, s.epochs.format())
+	if s.Active.Size == 0 {
+		text, _ := vfs.ReadFile(fs, path.Join(dir, format.NameEpochs), format.MaxEpochsFileBytes)
+		return bytes.Equal(text, s.Epochs.File())
 	}
-	file, err := fs.Open(path.Join(dir, fileName(s.active.base, suffixLog)))
+	file, err := fs.Open(path.Join(dir, format.FileName(s.Active.Base, format.SuffixLog)))
 	if err != nil {
 		return false
 	}
@@ -256,12 +257,12 @@ func Describes(checkpoint State, fs vfs.FS, dir string) bool {
 	first := make(batch.Batch, batch.HeaderSize)
 	_, _ = file.ReadAt(first, 0) // Zeros do not agree.
 	size, err := file.Size()
-	return err == nil && size == s.active.size && first.MaxTimestamp() == s.active.firstTimestamp
+	return err == nil && size == s.Active.Size && first.MaxTimestamp() == s.Active.FirstTimestamp
 }
 
 // Traces reports whether the files in dir show that their log is compacted, and that it is tiered.
 func Traces(fs vfs.FS, dir string) (compacted, tiered bool) {
 	var s Salvage
 	s.names, _ = fs.List(dir) // A missing directory shows neither.
-	return s.has(nameProgress), len(s.numbered(suffixRemote)) > 0
+	return s.has(format.NameProgress), len(s.numbered(format.SuffixRemote)) > 0
 }

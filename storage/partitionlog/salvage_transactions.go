@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // A gap may have held the marker of a transaction. Without it the transaction would never end, or share the
@@ -23,7 +24,7 @@ import (
 type salvageTransactions struct {
 	open        map[int64]*salvageTransaction
 	interrupted []salvageTransaction // by ascending next
-	aborted     map[int64][]abortedEntry
+	aborted     map[int64][]format.AbortedEntry
 	knownFrom   protocol.Offset // aborted is complete for the records from here up to the checkpoint
 
 	markers   map[protocol.Offset]salvageMarker
@@ -48,24 +49,24 @@ type salvageMarker struct {
 	commit bool
 }
 
-func (t *salvageTransactions) addAborted(index abortedIndex) {
+func (t *salvageTransactions) addAborted(index format.AbortedIndex) {
 	if t.aborted == nil {
-		t.aborted = map[int64][]abortedEntry{}
+		t.aborted = map[int64][]format.AbortedEntry{}
 	}
-	for i := range index.entries() {
-		e := index.entry(i)
-		t.aborted[e.producer] = append(t.aborted[e.producer], e)
+	for i := range index.Entries() {
+		e := index.Entry(i)
+		t.aborted[e.Producer] = append(t.aborted[e.Producer], e)
 	}
 }
 
 // abortOf returns the offset of the marker that aborts a record, if the indexes have one.
 func (t *salvageTransactions) abortOf(producer int64, offset protocol.Offset) (protocol.Offset, bool) {
 	entries := t.aborted[producer]
-	i := sort.Search(len(entries), func(i int) bool { return entries[i].last >= offset })
-	if i == len(entries) || entries[i].first > offset {
+	i := sort.Search(len(entries), func(i int) bool { return entries[i].Last >= offset })
+	if i == len(entries) || entries[i].First > offset {
 		return protocol.NoOffset, false
 	}
-	return entries[i].last, true
+	return entries[i].Last, true
 }
 
 func (t *salvageTransactions) follow(b batch.Batch, gaps []salvageGap) {
@@ -74,7 +75,7 @@ func (t *salvageTransactions) follow(b batch.Batch, gaps []salvageGap) {
 	}
 	txn := t.open[b.ProducerID()]
 	if txn != nil {
-		t.maybeInterrupt(*txn, gaps, b.BaseOffset(), markerOf(b))
+		t.maybeInterrupt(*txn, gaps, b.BaseOffset(), format.MarkerOf(b))
 	}
 	if b.IsControl() {
 		delete(t.open, b.ProducerID())
@@ -107,7 +108,7 @@ func (s *Salvage) decideTransactions() {
 	t.markers = map[protocol.Offset]salvageMarker{}
 	open := slices.Sorted(maps.Keys(t.open))
 	for _, id := range open {
-		t.maybeInterrupt(*t.open[id], s.gaps, openEnd, markerNone)
+		t.maybeInterrupt(*t.open[id], s.gaps, openEnd, format.MarkerNone)
 	}
 	for i, txn := range t.interrupted {
 		if at, aborted := t.abortOf(txn.producer.ID, txn.last); aborted && at < txn.next {
@@ -137,23 +138,23 @@ func (s *Salvage) endInGap(txn *salvageTransaction) bool {
 		return at < txn.next
 	}
 	if s.wasCommitted(id, txn.last) {
-		if txn.nextMarker == markerCommit || txn.nextMarker == markerNone && s.wasCommitted(id, txn.next) {
+		if txn.nextMarker == format.MarkerCommit || txn.nextMarker == format.MarkerNone && s.wasCommitted(id, txn.next) {
 			return false
 		}
 		if t.place(salvageMarker{txn, true}) {
 			return true
 		}
 	} else if s.wasOpen(id, txn.last) {
-		txn.gaps = slices.DeleteFunc(txn.gaps, func(g salvageGap) bool { return g.next <= s.state.producersEnd })
+		txn.gaps = slices.DeleteFunc(txn.gaps, func(g salvageGap) bool { return g.next <= s.state.ProducersEnd })
 		if len(txn.gaps) == 0 {
 			return false
 		}
 	}
 	s.reportAborted(txn, txn.gaps[0].file, "its marker may be lost")
-	if txn.nextMarker != markerAbort && !t.place(salvageMarker{of: txn}) {
+	if txn.nextMarker != format.MarkerAbort && !t.place(salvageMarker{of: txn}) {
 		t.dropped = append(t.dropped, *txn)
 		for _, segment := range s.segments {
-			segment.rewrite = segment.rewrite || segment.base <= txn.last && txn.first < segment.end
+			segment.rewrite = segment.rewrite || segment.Base <= txn.last && txn.first < segment.End
 		}
 	}
 	return true
@@ -164,7 +165,7 @@ func (s *Salvage) wasOpen(producer int64, offset protocol.Offset) bool {
 	if s.producers == nil {
 		return false
 	}
-	first, open := s.producers.open.of(producer)
+	first, open := s.producers.open.Of(producer)
 	return open && first <= offset
 }
 
@@ -172,7 +173,7 @@ func (s *Salvage) wasOpen(producer int64, offset protocol.Offset) bool {
 func (s *Salvage) wasCommitted(producer int64, offset protocol.Offset) bool {
 	_, aborted := s.txns.abortOf(producer, offset)
 	return !aborted && s.producers != nil && !s.wasOpen(producer, offset) &&
-		s.txns.knownFrom <= offset && offset < s.state.producersEnd
+		s.txns.knownFrom <= offset && offset < s.state.ProducersEnd
 }
 
 // place gives a marker the first free offset in the gaps of its transaction, if there is one.
@@ -189,11 +190,11 @@ func (t *salvageTransactions) place(m salvageMarker) bool {
 }
 
 func (s *Salvage) reportAborted(txn *salvageTransaction, file, why string) {
-	if txn.last < s.state.start {
+	if txn.last < s.state.Start {
 		return
 	}
 	s.add(SalvageFinding{
-		File: file, Base: max(txn.first, s.state.start), Next: txn.last + 1, Reason: fmt.Sprintf(
+		File: file, Base: max(txn.first, s.state.Start), Next: txn.last + 1, Reason: fmt.Sprintf(
 			"only the transaction of producer %d, which is aborted because %s", txn.producer.ID, why),
 	})
 }

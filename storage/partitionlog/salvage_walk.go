@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -55,8 +56,8 @@ func (w *salvageWalk) walk(segment *salvageSegment) error {
 	if err != nil {
 		return err
 	}
-	for want, position := from.offset, from.position; want < segment.end; {
-		g := salvageGap{base: want, next: segment.end}
+	for want, position := from.Offset, from.Position; want < segment.End; {
+		g := salvageGap{base: want, next: segment.End}
 		b, inPlace := w.find(file, &g, position)
 		err := cmp.Or(w.err, w.ctx.Err())
 		switch {
@@ -80,23 +81,23 @@ func (w *salvageWalk) walk(segment *salvageSegment) error {
 }
 
 // passHole passes on the erased beginning of a segment, and returns its end.
-func (w *salvageWalk) passHole(segment *salvageSegment) (end boundary, err error) {
+func (w *salvageWalk) passHole(segment *salvageSegment) (end format.Boundary, err error) {
 	if segment.hole == nil {
-		return boundary{offset: segment.base}, nil
+		return format.Boundary{Offset: segment.Base}, nil
 	}
-	if cut := segment.hole.cut.offset; cut > segment.base {
-		err = w.onGap(segment, salvageGap{base: segment.base, next: cut})
+	if cut := segment.hole.Cut.Offset; cut > segment.Base {
+		err = w.onGap(segment, salvageGap{base: segment.Base, next: cut})
 	}
 	if err == nil && segment.rest != nil {
 		err = w.onBatch(segment, segment.rest, false)
 	}
-	return segment.hole.end, err
+	return segment.hole.End, err
 }
 
 // finish passes on the gap at the end of the log, if there is one.
 func (w *salvageWalk) finish(segment *salvageSegment, g salvageGap) error {
 	t := &w.in.Tail
-	if g.next = max(g.base, w.state.end, t.MinEnd); w.remote != nil {
+	if g.next = max(g.base, w.state.End, t.MinEnd); w.remote != nil {
 		g.next = max(g.next, w.remote.end)
 	}
 	if g.estimated = t.LostBytes >= batch.HeaderSize && (t.Stale || w.explained < t.LostEntries); g.estimated {
@@ -114,10 +115,10 @@ func (w *salvageWalk) finish(segment *salvageSegment, g salvageGap) error {
 func (w *salvageWalk) find(file *salvageCursor, g *salvageGap, position int64) (b batch.Batch, inPlace bool) {
 	segment, t := file.segment, &w.in.Tail
 	g.file, g.reason = file.name, "batches are damaged or missing"
-	if r := segment.ranges.holding(g.base); r != nil {
-		g.file, g.next = w.in.Stores[0].Dir(), r.next
+	if r := segment.ranges.Holding(g.base); r != nil {
+		g.file, g.next = w.in.Stores[0].Dir(), r.Next
 		for i, store := range w.in.Stores {
-			if b = w.findShared(store, r.group, g); b != nil {
+			if b = w.findShared(store, r.Group, g); b != nil {
 				return b, i == 0
 			}
 		}
@@ -125,20 +126,20 @@ func (w *salvageWalk) find(file *salvageCursor, g *salvageGap, position int64) (
 		return b, false
 	}
 	for _, r := range segment.ranges {
-		if r.next == g.base {
-			position = r.to
-		} else if r.base > g.base {
-			g.next = min(g.next, r.base)
+		if r.Next == g.base {
+			position = r.To
+		} else if r.Base > g.base {
+			g.next = min(g.next, r.Base)
 		}
 	}
-	if b, inPlace = file.find(g, position); b != nil || g.base < w.state.end {
+	if b, inPlace = file.find(g, position); b != nil || g.base < w.state.End {
 		return b, inPlace
 	}
 	i := sort.Search(len(t.Batches), func(i int) bool { return t.Batches[i].BaseOffset() >= g.base })
 	if i < len(t.Batches) && w.accepts(segment, t.Batches[i].Header(), g.base) {
 		return t.Batches[i], false
 	}
-	if !t.Holes && !t.Stale || segment.known {
+	if !t.Holes && !t.Stale || segment.Known {
 		return nil, false
 	}
 	if g.file = t.File; i < len(t.Batches) {
@@ -160,14 +161,14 @@ func (w *salvageWalk) find(file *salvageCursor, g *salvageGap, position int64) (
 
 // accepts checks what the CRC of a batch does not cover.
 func (w *salvageWalk) accepts(segment *salvageSegment, h batch.Header, want protocol.Offset) bool {
-	return h.BaseOffset == want && h.LastOffset < segment.end && w.hasEpoch(want, h.NextOffset(), h.LeaderEpoch)
+	return h.BaseOffset == want && h.LastOffset < segment.End && w.hasEpoch(want, h.NextOffset(), h.LeaderEpoch)
 }
 
 func (w *salvageWalk) hasEpoch(base, next protocol.Offset, epoch protocol.LeaderEpoch) bool {
-	if base >= w.state.end {
-		return epoch >= max(w.latest, w.state.epochs.latest())
+	if base >= w.state.End {
+		return epoch >= max(w.latest, w.state.Epochs.Latest())
 	}
-	return next <= w.state.start || epoch == w.state.epochs.at(max(base, w.state.start))
+	return next <= w.state.Start || epoch == w.state.Epochs.At(max(base, w.state.Start))
 }
 
 // check keeps a shortage of descriptors, or a lack of permission, from passing for damage.
@@ -248,7 +249,7 @@ func restoreMarker(b batch.Batch) batch.Batch {
 		return b
 	}
 	restored := slices.Clone(b)
-	for bit := 8 * (magicPosition + 1); bit < 8*len(b); bit++ {
+	for bit := 8 * (format.MagicPosition + 1); bit < 8*len(b); bit++ {
 		if restored[bit/8] ^= 1 << (bit % 8); restored.IsControl() && restored.VerifyCRC() {
 			return restored
 		}

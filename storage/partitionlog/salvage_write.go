@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -20,14 +21,14 @@ type salvageWriter struct {
 	fs  vfs.FS
 	dir string
 
-	next     state
-	manifest []manifestEntry
+	next     format.State
+	manifest []format.ManifestEntry
 	table    *producerTable
-	open     openTransactions
+	open     format.OpenTransactions
 	gapsSeen int
 	marked   []protocol.Offset // the offsets of the new markers, ascending
 
-	index   indexBuilder // of the current segment
+	index   format.IndexBuilder // of the current segment
 	file    vfs.File
 	pending []byte
 }
@@ -43,12 +44,12 @@ func (s *Salvage) Write(ctx context.Context, fs vfs.FS, dir string) (_ State, ob
 		return nil, nil, err
 	}
 	w := salvageWriter{Salvage: s, fs: fs, dir: dir, marked: slices.Sorted(maps.Keys(s.txns.markers))}
-	w.next = state{
-		start: s.start, first: s.state.first, end: s.state.first, epochs: s.state.epochs, snapshotOffset: protocol.NoOffset,
-		shared: sharedState{topicID: s.in.Config.TopicID, name: path.Base(s.in.Dir)},
+	w.next = format.State{
+		Start: s.start, First: s.state.First, End: s.state.First, Epochs: s.state.Epochs, SnapshotOffset: protocol.NoOffset,
+		Shared: format.SharedState{TopicID: s.in.Config.TopicID, Name: path.Base(s.in.Dir)},
 	}
 	if w.table = newProducerTable(s.in.Config.MaxProducers); s.producers != nil {
-		w.table, w.next.producersEnd = new(s.producers.Clone()), s.state.producersEnd
+		w.table, w.next.ProducersEnd = new(s.producers.Clone()), s.state.ProducersEnd
 	}
 	defer func() {
 		if w.file != nil {
@@ -61,37 +62,37 @@ func (s *Salvage) Write(ctx context.Context, fs vfs.FS, dir string) (_ State, ob
 	if err := w.writeSmallFiles(); err != nil {
 		return nil, nil, err
 	}
-	if !w.next.valid() {
+	if !w.next.Valid() {
 		panic(fmt.Sprintf("BUG: got the state %+v from a salvage, want a valid one", w.next))
 	}
-	return w.next.encode(), s.obsolete(), fs.SyncDir(dir)
+	return w.next.Encode(), s.obsolete(), fs.SyncDir(dir)
 }
 
 func (s *Salvage) obsolete() []string {
 	kept := map[protocol.Offset]bool{}
 	for _, segment := range s.segments {
-		kept[segment.base] = !segment.rewrite
+		kept[segment.Base] = !segment.rewrite
 	}
 	return slices.DeleteFunc(slices.Clone(s.names), func(name string) bool {
-		base, suffix, ours := parseName(name)
-		ofSegment := slices.Contains(segmentSuffixes[:], suffix)
-		return !s.foreign && (!ours || ofSegment && (kept[base] || base < s.state.first))
+		base, suffix, ours := format.ParseName(name)
+		ofSegment := slices.Contains(format.SegmentSuffixes[:], suffix)
+		return !s.foreign && (!ours || ofSegment && (kept[base] || base < s.state.First))
 	})
 }
 
 func (w *salvageWriter) writeSegments(ctx context.Context) error {
 	pass := salvageWalk{Salvage: w.Salvage, ctx: ctx, onBatch: w.copyBatch, onGap: w.fillGap}
-	w.index = newIndexBuilder(w.next.end)
+	w.index = format.NewIndexBuilder(w.next.End)
 	for _, segment := range w.segments {
 		err := pass.walk(segment)
 		for _, m := range w.txns.abandoned {
-			if err == nil && segment.end == openEnd {
-				err = w.append(segment, m.build(w.next.end, w.epoch()))
+			if err == nil && segment.End == openEnd {
+				err = w.append(segment, m.build(w.next.End, w.epoch()))
 			}
 		}
 		for _, record := range w.tombstones {
-			if err == nil && segment.end == openEnd {
-				place := batch.Options{BaseOffset: w.next.end, LeaderEpoch: w.epoch()}
+			if err == nil && segment.End == openEnd {
+				place := batch.Options{BaseOffset: w.next.End, LeaderEpoch: w.epoch()}
 				err = w.append(segment, batch.Build(place, record))
 			}
 		}
@@ -120,7 +121,7 @@ func (w *salvageWriter) copyBatch(segment *salvageSegment, b batch.Batch, inPlac
 
 // epoch returns the leader epoch for a new batch at the end.
 func (w *salvageWriter) epoch() protocol.LeaderEpoch {
-	return max(0, w.next.epochs.at(max(w.next.end, w.state.start)))
+	return max(0, w.next.Epochs.At(max(w.next.End, w.state.Start)))
 }
 
 func (w *salvageWriter) fillGap(segment *salvageSegment, g salvageGap) error {
@@ -128,10 +129,10 @@ func (w *salvageWriter) fillGap(segment *salvageSegment, g salvageGap) error {
 		return errUnstable
 	}
 	w.gapsSeen++
-	unknown := g.next > w.next.producersEnd
-	for at := g.base; at < g.next; at = w.next.end {
+	unknown := g.next > w.next.ProducersEnd
+	for at := g.base; at < g.next; at = w.next.End {
 		next := min(g.next, at+math.MaxInt32)
-		for _, e := range w.next.epochs {
+		for _, e := range w.next.Epochs {
 			if e.Start > at {
 				next = min(next, e.Start)
 			}
@@ -155,22 +156,22 @@ func (w *salvageWriter) fillGap(segment *salvageSegment, g salvageGap) error {
 
 func (w *salvageWriter) append(segment *salvageSegment, b batch.Batch) error {
 	h := b.Header()
-	if segment.rewrite && (!w.index.fits(h.LastOffset) || w.index.size+int64(len(b)) > maxSegmentBytes) {
+	if segment.rewrite && (!w.index.Fits(h.LastOffset) || w.index.Size+int64(len(b)) > format.MaxSegmentBytes) {
 		if err := w.seal(segment); err != nil {
 			return err
 		}
 	}
-	if h.BaseOffset >= w.state.end && h.LeaderEpoch > w.next.epochs.latest() {
-		w.next.epochs = w.next.epochs.with(h.LeaderEpoch, h.BaseOffset)
+	if h.BaseOffset >= w.state.End && h.LeaderEpoch > w.next.Epochs.Latest() {
+		w.next.Epochs = w.next.Epochs.With(h.LeaderEpoch, h.BaseOffset)
 	}
-	w.index.addHeader(&h, w.in.Config.IndexIntervalBytes)
-	if e, aborted := w.open.followBatch(b); aborted {
-		w.index.addAborted(e)
+	w.index.AddHeader(&h, w.in.Config.IndexIntervalBytes)
+	if e, aborted := w.open.FollowBatch(b); aborted {
+		w.index.AddAborted(e)
 	}
-	if h.BaseOffset >= w.next.producersEnd {
+	if h.BaseOffset >= w.next.ProducersEnd {
 		w.table.Update(b)
 	}
-	if w.next.end = h.NextOffset(); segment.rewrite {
+	if w.next.End = h.NextOffset(); segment.rewrite {
 		w.pending = append(w.pending, b...)
 	}
 	if len(w.pending) < salvageWriteBytes {
@@ -181,11 +182,11 @@ func (w *salvageWriter) append(segment *salvageSegment, b batch.Batch) error {
 
 func (w *salvageWriter) flush() (err error) {
 	if w.file == nil {
-		if w.file, err = w.fs.Create(path.Join(w.dir, fileName(w.index.base, suffixLog))); err != nil {
+		if w.file, err = w.fs.Create(path.Join(w.dir, format.FileName(w.index.Base, format.SuffixLog))); err != nil {
 			return err
 		}
 	}
-	_, err = w.file.WriteAt(w.pending, w.index.size-int64(len(w.pending)))
+	_, err = w.file.WriteAt(w.pending, w.index.Size-int64(len(w.pending)))
 	w.pending = w.pending[:0]
 	return err
 }
@@ -193,7 +194,7 @@ func (w *salvageWriter) flush() (err error) {
 // seal completes the current segment, unless it is empty, and begins the next.
 func (w *salvageWriter) seal(segment *salvageSegment) error {
 	x := &w.index
-	if x.size == 0 {
+	if x.Size == 0 {
 		return nil
 	}
 	if segment.rewrite {
@@ -205,52 +206,52 @@ func (w *salvageWriter) seal(segment *salvageSegment) error {
 			return err
 		}
 	}
-	x.maybeAddTime()
-	e := manifestEntry{x.base, w.next.end, x.sealed()}
-	if shared := &w.next.shared; !segment.rewrite && len(segment.ranges) > 0 {
-		shared.closed, shared.ranges = append(shared.closed, e), append(shared.ranges, segment.ranges...)
+	x.MaybeAddTime()
+	e := format.ManifestEntry{Base: x.Base, End: w.next.End, SealedInfo: x.Sealed()}
+	if shared := &w.next.Shared; !segment.rewrite && len(segment.ranges) > 0 {
+		shared.Closed, shared.Ranges = append(shared.Closed, e), append(shared.Ranges, segment.ranges...)
 	} else {
 		w.manifest = append(w.manifest, e)
 	}
 	contents := map[string][]byte{}
-	if segment.rewrite || !segment.indexIntact || segment.mark != x.current {
-		contents[fileName(x.base, suffixIndex)], contents[fileName(x.base, suffixTime)] = x.offsets, x.times
-		if name := fileName(x.base, suffixTxn); len(x.aborted) > 0 || w.has(name) {
-			contents[name] = x.aborted
+	if segment.rewrite || !segment.indexIntact || segment.Mark != x.Current {
+		contents[format.FileName(x.Base, format.SuffixIndex)], contents[format.FileName(x.Base, format.SuffixTime)] = x.Offsets, x.Times
+		if name := format.FileName(x.Base, format.SuffixTxn); len(x.Aborted) > 0 || w.has(name) {
+			contents[name] = x.Aborted
 		}
 	}
-	w.index = newIndexBuilder(w.next.end)
+	w.index = format.NewIndexBuilder(w.next.End)
 	return w.writeFiles(contents)
 }
 
 // writeSmallFiles completes the State, and writes the files that belong to no segment.
 func (w *salvageWriter) writeSmallFiles() error {
 	next := &w.next
-	next.active, next.producersEnd = newIndexBuilder(next.end), next.end
+	next.Active, next.ProducersEnd = format.NewIndexBuilder(next.End), next.End
 	contents := map[string][]byte{
-		nameMetadata: formatMetadata(w.in.Config.TopicID), nameManifest: encodeManifest(w.manifest),
+		format.NameMetadata: format.EncodeMetadata(w.in.Config.TopicID), format.NameManifest: format.EncodeManifest(w.manifest),
 	}
 	if w.remote != nil {
-		next.remote, next.remoteStart, next.evictTo = w.remote.number, w.remote.start, w.state.evictTo
-		contents[remoteName(next.remote)] = w.remote.file()
+		next.Remote, next.RemoteStart, next.EvictTo = w.remote.number, w.remote.start, w.state.EvictTo
+		contents[format.RemoteName(next.Remote)] = w.remote.file()
 	}
-	next.epochs = next.epochs.from(next.start)
-	contents[nameEpochs] = next.epochs.format()
-	if w.has(nameProgress) || w.has(namePurged) {
-		kept := compactionProgress{compacted: w.progress.compacted, purged: w.progress.purged}
-		contents[nameProgress] = kept.encode()
+	next.Epochs = next.Epochs.From(next.Start)
+	contents[format.NameEpochs] = next.Epochs.File()
+	if w.has(format.NameProgress) || w.has(format.NamePurged) {
+		kept := format.CompactionProgress{Compacted: w.progress.Compacted, Purged: w.progress.Purged}
+		contents[format.NameProgress] = kept.Encode()
 	}
 	if ranges := w.givenUp(); len(ranges) > 0 {
-		contents[nameGivenUp] = encodeGivenUp(ranges)
+		contents[format.NameGivenUp] = format.EncodeGivenUp(ranges)
 	}
 	table := newProducerTable(w.table.limit)
 	w.table.each(func(stored *producer) { // A transaction without records is not open: its marker may be lost.
 		p := *stored
-		p.txnFirstOffset, _ = w.open.of(p.id)
+		p.txnFirstOffset, _ = w.open.Of(p.id)
 		table.insert(p)
 	})
 	if table.Len() > 0 {
-		next.snapshotOffset, contents[fileName(next.end, suffixSnapshot)] = next.end, encodeSnapshot(table)
+		next.SnapshotOffset, contents[format.FileName(next.End, format.SuffixSnapshot)] = next.End, encodeSnapshot(table)
 	}
 	return w.writeFiles(contents)
 }
@@ -270,13 +271,13 @@ func (w *salvageWriter) writeFiles(contents map[string][]byte) error {
 }
 
 // givenUp returns the ranges that the file lists after the salvage.
-func (s *Salvage) givenUp() (ranges []offsetRange) {
-	if s.has(nameGivenUp) {
-		ranges = readGivenUp(s.in.FS, s.in.Dir+"/"+nameGivenUp, offsetRange{s.state.start, s.state.end})
+func (s *Salvage) givenUp() (ranges []format.OffsetRange) {
+	if s.has(format.NameGivenUp) {
+		ranges = format.ReadGivenUp(s.in.FS, s.in.Dir+"/"+format.NameGivenUp, format.OffsetRange{Base: s.state.Start, Next: s.state.End})
 	}
 	for _, f := range s.Findings {
 		if s.in.NeedsConfirmation && f.Base < f.Next && !f.Uploaded {
-			ranges = append(ranges, offsetRange{f.Base, f.Next})
+			ranges = append(ranges, format.OffsetRange{Base: f.Base, Next: f.Next})
 		}
 	}
 	return ranges

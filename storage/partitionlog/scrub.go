@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/digest"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -105,14 +106,14 @@ func (s *Shared) ScrubLog(c *LogScrub, disk *scrubio.Disk, limit int64) (done bo
 // verifyBatches moves the cursor past the next batches in the segment's file, or past a shared range.
 func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) error {
 	// The ranges are read before the file is opened, because a Sort creates the file before it drops a range.
-	shared, end := sp.sharedRanges().part(c.Position, sp.size)
+	shared, end := sp.sharedRanges().Part(c.Position, sp.size)
 	if shared != nil {
 		c.passShared(sp, shared, disk, limit)
 		return nil
 	}
 	file, err := disk.Open(sp.Name())
 	if isDamage(err) {
-		file = unopenedFile{err: err}
+		file = format.UnopenedFile{Err: err}
 	} else if err != nil {
 		return err
 	}
@@ -123,9 +124,9 @@ func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) erro
 		}
 		return nil
 	}
-	r := sp.scan(file, scanBufferSize)
-	defer r.close()
-	r.ahead = min(end, c.Position+limit)
+	r := sp.scan(file, format.ScanBufferSize)
+	defer r.Close()
+	r.Ahead = min(end, c.Position+limit)
 	known := c.segment == sp.Segment || c.Position == 0
 	if c.segment = sp.Segment; !known {
 		if _, err := sp.header(&r, c.Position, c.Offset); err != nil { // Compaction may have moved the batch.
@@ -133,12 +134,12 @@ func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) erro
 			return nil
 		}
 	}
-	for c.Position < r.ahead {
+	for c.Position < r.Ahead {
 		h, err := sp.verified(&r, c.Position, c.Offset)
 		if err != nil {
 			return err
 		}
-		if r.unreadable == nil && !batch.ShowsCompaction(&h) {
+		if r.Unreadable == nil && !batch.ShowsCompaction(&h) {
 			c.digestBatch(&h, true)
 		}
 		c.Position, c.Offset = c.Position+int64(h.Size), h.NextOffset()
@@ -175,7 +176,7 @@ func (v *View) reportShared(damaged *sharedlog.DamagedError) (needed bool) {
 	for _, s := range v.segments[max(0, v.find(damaged.Batch.Base)) : v.find(damaged.Batch.Next-1)+1] {
 		for _, r := range s.sharedRanges() {
 			b := damaged.Batch
-			if r.missing() || r.group != damaged.Group || r.next <= b.Base || b.Next <= r.base {
+			if r.Missing() || r.Group != damaged.Group || r.Next <= b.Base || b.Next <= r.Base {
 				continue
 			}
 			s.reportBatch(&r, &b, damaged)

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/digest"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -91,7 +92,7 @@ func (s *Shared) noteChecksum(group wal.GroupID, b sharedlog.Batch, crc uint32) 
 // shares reports whether an offset is in a shared range of the view.
 func (v *View) shares(offset protocol.Offset) bool {
 	at := v.find(offset)
-	return at >= 0 && v.segments[at].sharedRanges().holding(offset) != nil
+	return at >= 0 && v.segments[at].sharedRanges().Holding(offset) != nil
 }
 
 // takeChecksums removes the notes of a group, and returns them by ascending place. The caller holds the lock.
@@ -124,16 +125,16 @@ func (c *LogScrub) checksumOf(b *sharedlog.Batch, disk *scrubio.Disk) (uint32, b
 }
 
 // passShared moves the cursor over the next batches of a shared range.
-func (c *LogScrub) passShared(sp *span, r *sharedRange, disk *scrubio.Disk, limit int64) {
-	if c.segment = sp.Segment; c.digest != nil && !r.missing() {
+func (c *LogScrub) passShared(sp *span, r *format.SharedRange, disk *scrubio.Disk, limit int64) {
+	if c.segment = sp.Segment; c.digest != nil && !r.Missing() {
 		store, count := sp.files.store, 0
-		err := store.Each(r.group, r.address(c.Position), r.address(r.to), func(b sharedlog.Batch) error {
+		err := store.Each(r.Group, r.Address(c.Position), r.Address(r.To), func(b sharedlog.Batch) error {
 			if count++; count > 1 && (count > maxStepBatches || disk.Bytes >= limit) {
-				c.Position, c.Offset = r.position(b.At), b.Base
+				c.Position, c.Offset = r.Position(b.At), b.Base
 				return errStepEnds
 			}
 			h := batch.Header{BaseOffset: b.Base, LastOffset: b.Next - 1, Size: b.Size, MaxTimestamp: b.MaxTimestamp}
-			if d := sp.sharedDamage.reaching(r.position(b.At)); b.IsGap() || d != nil && d.Base < b.Next {
+			if d := sp.sharedDamage.reaching(r.Position(b.At)); b.IsGap() || d != nil && d.Base < b.Next {
 				return nil
 			}
 			var hasCRC bool
@@ -145,7 +146,7 @@ func (c *LogScrub) passShared(sp *span, r *sharedRange, disk *scrubio.Disk, limi
 			return
 		}
 	}
-	c.Position, c.Offset = r.to, r.next
+	c.Position, c.Offset = r.To, r.Next
 }
 
 // keepDigest ends the scrub of a whole log.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -67,8 +68,8 @@ func (f *files) metadataFile(disk *scrubio.Disk) derivedFile {
 	want := f.origin.TopicID
 	return derivedFile{
 		check: func() error {
-			return disk.Verify(f.path(nameMetadata), func(data []byte) bool {
-				got, err := parseMetadata(data)
+			return disk.Verify(f.path(format.NameMetadata), func(data []byte) bool {
+				got, err := format.ParseMetadata(data)
 				return err == nil && got == want
 			})
 		},
@@ -76,24 +77,24 @@ func (f *files) metadataFile(disk *scrubio.Disk) derivedFile {
 			if err := vfs.MkdirAllSync(f.fs, f.dir); err != nil {
 				return err
 			}
-			return f.replaceDurably(nameMetadata, formatMetadata(want))
+			return f.replaceDurably(format.NameMetadata, format.EncodeMetadata(want))
 		},
 	}
 }
 
-func (f *files) epochsFile(disk *scrubio.Disk, written, current epochs) derivedFile {
+func (f *files) epochsFile(disk *scrubio.Disk, written, current format.Epochs) derivedFile {
 	return derivedFile{
 		check: func() error {
 			if len(written) > 0 {
-				return disk.Compare(f.path(nameEpochs), written.format())
+				return disk.Compare(f.path(format.NameEpochs), written.File())
 			}
 			// The file is not synced, so an earlier process may have left an older one, or none.
-			if len(current) > 0 && disk.Compare(f.path(nameEpochs), current.format()) != nil {
+			if len(current) > 0 && disk.Compare(f.path(format.NameEpochs), current.File()) != nil {
 				disk.Checkpoint = true
 			}
 			return nil
 		},
-		rewrite: func() error { return f.replaceDurably(nameEpochs, written.format()) },
+		rewrite: func() error { return f.replaceDurably(format.NameEpochs, written.File()) },
 	}
 }
 
@@ -102,8 +103,8 @@ func (l *localLog) manifestFile(disk *scrubio.Disk) derivedFile {
 	optional := len(l.manifest()) == 0 || f.manifestWanted.Load() != f.manifestWritten.Load()
 	return derivedFile{
 		check: func() error {
-			err := disk.Verify(f.path(nameManifest), func(data []byte) bool {
-				_, err := parseManifest(data)
+			err := disk.Verify(f.path(format.NameManifest), func(data []byte) bool {
+				_, err := format.ParseManifest(data)
 				return err == nil
 			})
 			if optional && vfs.IsNotExist(err) {
@@ -123,14 +124,14 @@ func (f *files) progressFile(disk *scrubio.Disk) derivedFile {
 		check: func() error {
 			f.noting.Lock()
 			optional := f.noted == nil
-			_, err := f.fs.Stat(f.path(namePurged))
+			_, err := f.fs.Stat(f.path(format.NamePurged))
 			f.marked = err == nil
-			unmarked := !optional && f.noted.purged > 0 && !f.marked
+			unmarked := !optional && f.noted.Purged > 0 && !f.marked
 			if f.noting.Unlock(); unmarked {
 				return err
 			}
-			err = disk.Verify(f.path(nameProgress), func(data []byte) bool {
-				_, err := parseProgress(data)
+			err = disk.Verify(f.path(format.NameProgress), func(data []byte) bool {
+				_, err := format.ParseProgress(data)
 				return err == nil
 			})
 			if optional && vfs.IsNotExist(err) {
@@ -147,7 +148,7 @@ func (f *files) producersFile(disk *scrubio.Disk, table *producerTable) derivedF
 	if ref == nil {
 		return derivedFile{}
 	}
-	name := fileName(ref.offset, suffixSnapshot)
+	name := format.FileName(ref.offset, format.SuffixSnapshot)
 	return derivedFile{
 		check: func() error {
 			return disk.Verify(f.path(name), func(data []byte) bool {
@@ -172,8 +173,8 @@ func (f *files) remoteFile(disk *scrubio.Disk, table *remoteTable) derivedFile {
 	}
 	return derivedFile{
 		check: func() error {
-			return disk.Verify(f.path(remoteName(number)), func(data []byte) bool {
-				d := checked(data, remoteVersion)
+			return disk.Verify(f.path(format.RemoteName(number)), func(data []byte) bool {
+				d := format.Checked(data, remoteVersion)
 				return !d.Failed()
 			})
 		},
@@ -182,7 +183,7 @@ func (f *files) remoteFile(disk *scrubio.Disk, table *remoteTable) derivedFile {
 				disk.Checkpoint = true
 				return errAwaitsCheckpoint
 			}
-			return f.replaceDurably(remoteName(number), table.file())
+			return f.replaceDurably(format.RemoteName(number), table.file())
 		},
 	}
 }
@@ -192,12 +193,12 @@ func (s *Segment) erasedFile(disk *scrubio.Disk, erasing *sync.Mutex) derivedFil
 	return derivedFile{
 		check: func() error {
 			hole := s.erased.Load()
-			if hole == nil || hole.unreadable != nil {
+			if hole == nil || hole.Unreadable != nil {
 				return nil
 			}
-			return disk.Verify(s.name(suffixErased), func(data []byte) bool {
-				end := erasedHeaderBytes + int(hole.restBytes)
-				return len(data) >= end && parseErasure(data, 0) != nil && hole.isRest(data[erasedHeaderBytes:end])
+			return disk.Verify(s.name(format.SuffixErased), func(data []byte) bool {
+				end := format.ErasedHeaderBytes + int(hole.RestBytes)
+				return len(data) >= end && format.ParseErasure(data, 0) != nil && hole.IsRest(data[format.ErasedHeaderBytes:end])
 			})
 		},
 		rewrite: func() error {
@@ -206,14 +207,14 @@ func (s *Segment) erasedFile(disk *scrubio.Disk, erasing *sync.Mutex) derivedFil
 			}
 			defer erasing.Unlock()
 			hole, rest, err := s.loadErased()
-			if err != nil || hole.unreadable != nil {
+			if err != nil || hole.Unreadable != nil {
 				return err
 			}
-			data := new(*hole).encode(rest)
-			if !hole.pending {
+			data := new(*hole).Encode(rest)
+			if !hole.Pending {
 				data = append(data, 1)
 			}
-			return s.files.replaceDurably(fileName(s.base, suffixErased), data)
+			return s.files.replaceDurably(format.FileName(s.base, format.SuffixErased), data)
 		},
 	}
 }
@@ -248,18 +249,18 @@ func (l *Log) scrubIndexes(sp *span, disk *scrubio.Disk) {
 // checkIndexFiles compares the index files with what they should durably hold.
 func (s *Segment) checkIndexFiles(disk *scrubio.Disk) error {
 	info, mark := s.info.Load(), s.durableIndex()
-	if info != nil && !info.known {
+	if info != nil && !info.Known {
 		return fmt.Errorf("the manifest lacks %s", s.Name())
 	}
 	// Open takes the index of a closed segment for durable, although it may still be left to the sorter.
 	lazy := info != nil && len(s.sharedRanges()) > 0
-	for _, index := range mark.files() {
-		if index.size == 0 {
+	for _, index := range mark.Files() {
+		if index.Size == 0 {
 			continue
 		}
-		optional := lazy && index.suffix != suffixTxn
-		err := disk.Verify(s.name(index.suffix), func(data []byte) bool {
-			return optional && len(data) < index.size || index.begins(data)
+		optional := lazy && index.Suffix != format.SuffixTxn
+		err := disk.Verify(s.name(index.Suffix), func(data []byte) bool {
+			return optional && len(data) < index.Size || index.Begins(data)
 		})
 		if err != nil && !(optional && vfs.IsNotExist(err)) {
 			return err
@@ -279,11 +280,11 @@ func (l *localLog) rewriteIndexFiles(s *Segment, v *View) error {
 	if !c.loaded {
 		return errors.New("the index has left the cache")
 	}
-	for i, data := range c.index.contents() {
+	for i, data := range c.index.Contents() {
 		if len(data) == 0 {
 			continue
 		}
-		if err := l.files.replace(fileName(s.base, segmentSuffixes[i+1]), data, true); err != nil {
+		if err := l.files.replace(format.FileName(s.base, format.SegmentSuffixes[i+1]), data, true); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // ByTimestamp finds the first record whose timestamp is at least ms (milliseconds since the epoch) and
@@ -30,7 +31,7 @@ func (v *View) byTimestamp(ms int64) (at recordAt, found bool, err error) {
 	for i := range v.segments {
 		sp := v.span(i)
 		info, err := sp.summary()
-		if err == nil && info.maxTimestamp >= ms && sp.end > v.start {
+		if err == nil && info.MaxTimestamp >= ms && sp.end > v.start {
 			at, found, err = sp.byTimestamp(ms)
 		}
 		if err != nil || found {
@@ -65,12 +66,12 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 	if err != nil {
 		return result, false, err
 	}
-	first := x.offsets.entries() - 1
-	if i := x.times.ceiling(ms); i < x.times.entries() {
-		first = x.offsets.below(x.times.relative(i))
+	first := x.Offsets.Entries() - 1
+	if i := x.Times.Ceiling(ms); i < x.Times.Entries() {
+		first = x.Offsets.Below(x.Times.Relative(i))
 	}
 	if start := sp.view.start; start > sp.base {
-		first = max(first, x.offsets.floor(int32(start-sp.base)))
+		first = max(first, x.Offsets.Floor(int32(start-sp.base)))
 	}
 	file, err := sp.acquire()
 	if err != nil {
@@ -78,8 +79,8 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 	}
 	defer file.release()
 	r := sp.scan(file.file, probeSize)
-	defer r.close()
-	err = sp.walk(&r, x.offsets, first, func(h *batch.Header, at SegmentPosition) (bool, error) {
+	defer r.Close()
+	err = sp.walk(&r, x.Offsets, first, func(h *batch.Header, at SegmentPosition) (bool, error) {
 		if h.MaxTimestamp < ms || h.LastOffset < sp.view.start {
 			return true, nil
 		}
@@ -95,10 +96,10 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 
 // records calls fn for the records of a batch from the log start on.
 func (sp *span) records(
-	r *scanner, h *batch.Header, at SegmentPosition, fn func(batch.Record) bool,
+	r *format.Scanner, h *batch.Header, at SegmentPosition, fn func(batch.Record) bool,
 ) error {
-	if r.unreadable != nil {
-		return r.unreadable
+	if r.Unreadable != nil {
+		return r.Unreadable
 	}
 	data, err := sp.batchAt(r, at, h.Size)
 	if data == nil {
@@ -114,10 +115,10 @@ func (sp *span) records(
 }
 
 // batchAt returns the batch that a walk has just verified. In a hole that is the cut batch, or nil.
-func (sp *span) batchAt(r *scanner, at SegmentPosition, size int) (data batch.Batch, err error) {
+func (sp *span) batchAt(r *format.Scanner, at SegmentPosition, size int) (data batch.Batch, err error) {
 	if !sp.inHole(at) {
 		data = make([]byte, size)
-		if n, failed := r.file.ReadAt(data, at); n < size {
+		if n, failed := r.File.ReadAt(data, at); n < size {
 			data, err = nil, fmt.Errorf("read %s at %d: %w", sp.Name(), at, failed)
 		}
 	}
@@ -151,7 +152,7 @@ func (v *View) maxTimestamp() (recordAt, error) {
 	for i := range v.segments {
 		sp, at := v.span(i), best
 		info, err := sp.summary()
-		if err == nil && info.maxTimestamp > best.timestamp {
+		if err == nil && info.MaxTimestamp > best.timestamp {
 			at, err = sp.maxTimestamp(info)
 		}
 		if err != nil {
@@ -166,10 +167,10 @@ func (v *View) maxTimestamp() (recordAt, error) {
 
 // maxTimestamp searches one segment whose summary is given. If the log start is inside the segment, the
 // summary may include removed records, and then all the rest is read.
-func (sp *span) maxTimestamp(info sealedInfo) (recordAt, error) {
-	if cut := sp.view.start > sp.base; !cut || info.maxOffset >= sp.view.start {
-		best, err := sp.maxTimestampFrom(info.maxOffset, false)
-		if !cut || err != nil || best.timestamp == info.maxTimestamp {
+func (sp *span) maxTimestamp(info format.SealedInfo) (recordAt, error) {
+	if cut := sp.view.start > sp.base; !cut || info.MaxOffset >= sp.view.start {
+		best, err := sp.maxTimestampFrom(info.MaxOffset, false)
+		if !cut || err != nil || best.timestamp == info.MaxTimestamp {
 			return best, err
 		}
 	}
@@ -188,9 +189,9 @@ func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordA
 	}
 	defer file.release()
 	r := sp.scan(file.file, probeSize)
-	defer r.close()
+	defer r.Close()
 	best.timestamp = batch.NoTimestamp
-	err = sp.walk(&r, x.offsets, x.offsets.floor(int32(from-sp.base)),
+	err = sp.walk(&r, x.Offsets, x.Offsets.Floor(int32(from-sp.base)),
 		func(h *batch.Header, at SegmentPosition) (bool, error) {
 			if h.LastOffset < from || h.MaxTimestamp <= best.timestamp {
 				return true, nil

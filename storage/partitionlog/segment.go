@@ -7,10 +7,14 @@ import (
 
 	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
+
+// SegmentPosition is a byte position within a segment's log file.
+type SegmentPosition = int64
 
 // files is what all segments of one log share.
 type files struct {
@@ -55,13 +59,13 @@ type files struct {
 	// opened is the number of this Log among all that the node has opened. Guarded in the same way.
 	opened uint64
 	// progress is how far compaction has come, as chronik-compaction says without a swap; nil: nowhere.
-	progress atomic.Pointer[compactionProgress]
+	progress atomic.Pointer[format.CompactionProgress]
 	// purge is what compaction has taken that a replica which was away may lack (compaction_purge.go).
 	purge purge
 	// noting is held while chronik-compaction is written, noted is its content.
 	noting progress.Mutex
-	noted  *compactionProgress // nil: nothing
-	marked bool                // chronik-purged exists
+	noted  *format.CompactionProgress // nil: nothing
+	marked bool                       // chronik-purged exists
 	// swapped says that chronik-compaction names a swap of segments that is over. Guarded by the lock
 	// of flushes.
 	swapped bool
@@ -129,9 +133,9 @@ type Segment struct {
 	// longer says that the file continues beyond the segment, which is closed (snapshot_divergence.go).
 	longer atomic.Bool
 	// shared are the parts of the segment that lie in the shared log; see sharedRanges.
-	shared atomic.Pointer[sharedRanges]
+	shared atomic.Pointer[format.SharedRanges]
 	// erased describes the hole at the beginning, and is nil without one. It changes under opening.
-	erased atomic.Pointer[erasure]
+	erased atomic.Pointer[format.Erasure]
 	erase  eraseProgress
 
 	handle  atomic.Pointer[handle]
@@ -141,7 +145,7 @@ type Segment struct {
 	// replaced says that the segment is gone because a compacted one has taken its place.
 	replaced atomic.Bool
 
-	info    atomic.Pointer[sealedInfo] // nil while it is the active segment
+	info    atomic.Pointer[format.SealedInfo] // nil while it is the active segment
 	index   atomic.Pointer[loadedIndex]
 	loading progress.Mutex     // one goroutine at a time loads the index
 	partial *partialIndexError // guarded by loading
@@ -155,7 +159,7 @@ type Segment struct {
 	// logDurable is how many bytes of the log file are known to be durable, filed what the index files durably
 	// hold; nil: nothing. Only flushes write them.
 	logDurable atomic.Int64
-	filed      atomic.Pointer[indexMark]
+	filed      atomic.Pointer[format.IndexMark]
 	// rewriteIndex says that the index files on disk are not a prefix of the index in memory.
 	rewriteIndex atomic.Bool
 
@@ -166,9 +170,9 @@ type Segment struct {
 
 // loadedIndex is the index of a segment that is not (or no longer) in the hands of the owner.
 type loadedIndex struct {
-	indexes
-	wanted indexMark // the expected checksums when it was loaded
-	// sinceEntry is indexBuilder.sinceEntry if the index was rebuilt by a scan, else -1.
+	format.Indexes
+	wanted format.IndexMark // the expected checksums when it was loaded
+	// sinceEntry is IndexBuilder.sinceEntry if the index was rebuilt by a scan, else -1.
 	sinceEntry int
 	slot       slot
 }
@@ -179,9 +183,9 @@ const loadedIndexOverhead = 128
 func newSegment(f *files, base protocol.Offset) *Segment { return &Segment{base: base, files: f} }
 
 // Name returns the path of the .log file.
-func (s *Segment) Name() string { return s.name(suffixLog) }
+func (s *Segment) Name() string { return s.name(format.SuffixLog) }
 
-func (s *Segment) name(suffix string) string { return s.files.path(fileName(s.base, suffix)) }
+func (s *Segment) name(suffix string) string { return s.files.path(format.FileName(s.base, suffix)) }
 
 // acquire returns the open file with one reference for the caller. A segment that retention has removed
 // answers ErrOffsetOutOfRange.
@@ -308,7 +312,7 @@ func (s *Segment) forget(x *loadedIndex) {
 // keepIndex publishes a loaded index that the cache may drop. It gives way to a pinned one: the owner closed
 // the segment while a reader of an older view was loading.
 func (s *Segment) keepIndex(x *loadedIndex) {
-	x.slot = slot{cost: int64(x.bytes() + loadedIndexOverhead), drop: func() { s.index.CompareAndSwap(x, nil) }}
+	x.slot = slot{cost: int64(x.Bytes() + loadedIndexOverhead), drop: func() { s.index.CompareAndSwap(x, nil) }}
 	for {
 		old := s.index.Load()
 		if old != nil && old.pinned() {
@@ -326,22 +330,22 @@ func (s *Segment) keepIndex(x *loadedIndex) {
 func (x *loadedIndex) pinned() bool { return x.slot.drop == nil }
 
 // setIndexDurable notes what the index files durably hold.
-func (s *Segment) setIndexDurable(m indexMark) { s.filed.Store(&m) }
+func (s *Segment) setIndexDurable(m format.IndexMark) { s.filed.Store(&m) }
 
 // durableIndex returns what the index files durably hold.
-func (s *Segment) durableIndex() indexMark {
+func (s *Segment) durableIndex() format.IndexMark {
 	if m := s.filed.Load(); m != nil {
 		return *m
 	}
-	return indexMark{}
+	return format.IndexMark{}
 }
 
 // indexDurable reports whether so much of the index files is durable.
-func (s *Segment) indexDurable(m indexMark) bool { return s.durableIndex().reaches(m) }
+func (s *Segment) indexDurable(m format.IndexMark) bool { return s.durableIndex().Reaches(m) }
 
 // pinIndex publishes an index that the files do not have yet.
-func (s *Segment) pinIndex(x indexes, mark indexMark) {
-	s.forget(s.index.Swap(&loadedIndex{indexes: x, wanted: mark, sinceEntry: -1}))
+func (s *Segment) pinIndex(x format.Indexes, mark format.IndexMark) {
+	s.forget(s.index.Swap(&loadedIndex{Indexes: x, wanted: mark, sinceEntry: -1}))
 }
 
 // unpinIndex gives a pinned index to the cache once the files have it.
@@ -351,7 +355,7 @@ func (s *Segment) unpinIndex() {
 		return
 	}
 	if s.index.CompareAndSwap(x, nil) {
-		s.keepIndex(&loadedIndex{indexes: x.indexes, wanted: x.wanted, sinceEntry: -1})
+		s.keepIndex(&loadedIndex{Indexes: x.Indexes, wanted: x.wanted, sinceEntry: -1})
 	}
 }
 
@@ -380,8 +384,8 @@ func removeSegmentFiles(f *files, base protocol.Offset) error {
 }
 
 func removeEach(f *files, base protocol.Offset, remove func(name string) error) error {
-	for _, suffix := range segmentSuffixes {
-		err := remove(f.path(fileName(base, suffix)))
+	for _, suffix := range format.SegmentSuffixes {
+		err := remove(f.path(format.FileName(base, suffix)))
 		if err != nil && !vfs.IsNotExist(err) {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/digest"
 	"github.com/chronik-go/chronik/storage/pace"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -45,8 +46,8 @@ type Shared struct {
 	damagedFiles map[DamagedFile]bool // for the next call of DamagedFiles
 
 	doubts        map[wal.GroupID][]*Doubt
-	givenUp       map[*files][]offsetRange // also of closed logs, whose views may still be read
-	hasGivenUp    atomic.Bool              // givenUp is not empty
+	givenUp       map[*files][]format.OffsetRange // also of closed logs, whose views may still be read
+	hasGivenUp    atomic.Bool                     // givenUp is not empty
 	makesDigests  atomic.Bool
 	digests       map[wal.GroupID]*digest.Digest
 	checksums     map[wal.GroupID][]notedChecksum
@@ -61,7 +62,7 @@ func NewShared(store *sharedlog.Store) *Shared {
 		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{}, doubts: map[wal.GroupID][]*Doubt{},
 		digests: map[wal.GroupID]*digest.Digest{}, uncompared: map[wal.GroupID]bool{},
 		checksums:     map[wal.GroupID][]notedChecksum{},
-		givenUp:       map[*files][]offsetRange{},
+		givenUp:       map[*files][]format.OffsetRange{},
 		verifications: verifications{recent: map[readKey]recentRead{}}, indexLimit: defaultIndexLimit,
 	}
 }

@@ -1,6 +1,9 @@
 package partitionlog
 
-import "github.com/chronik-go/chronik/storage/wal"
+import (
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/wal"
+)
 
 // attachment is the share of one log in the limits of its shard. Without a Shared, no limit applies.
 //
@@ -53,8 +56,8 @@ func (a *attachment) indexOverBudget() bool {
 
 // isLargeToPin reports whether the indexes of closed segments would pass the limit for those of the active
 // ones if all logs had as many of that size as stay unsorted.
-func (a *attachment) isLargeToPin(mark indexMark) bool {
-	offsets, times, _ := mark.bytes()
+func (a *attachment) isLargeToPin(mark format.IndexMark) bool {
+	offsets, times, _ := mark.Bytes()
 	s := a.shared
 	return s != nil && int64(offsets+times)*manyRanges*s.open.Load() > s.indexLimit
 }

@@ -3,18 +3,19 @@ package partitionlog
 import (
 	"testing"
 
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
 func TestCheckpointOfANewerVersionKeepsAllFiles(t *testing.T) {
-	empty := emptyState()
-	newer := empty.encode()
+	empty := format.EmptyState()
+	newer := empty.Encode()
 	if len(newer) != minStateBytes {
 		t.Fatalf("got %d bytes for the smallest State, want %d", len(newer), minStateBytes)
 	}
-	newer[0] = stateVersionErased + 1
+	newer[0] = format.StateVersionErased + 1
 	fs := vfs.NewMem()
 	open := func() (*sharedlog.Store, *wal.WAL, error) {
 		store := sharedlog.New(fs, "/wal", func(machine []byte) []sharedlog.Claim { return Claims(machine) })
@@ -25,7 +26,7 @@ func TestCheckpointOfANewerVersionKeepsAllFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkpoint := &wal.Checkpoint{Index: 1, Term: 1, Machine: withChecksum(newer[:len(newer)-4])}
+	checkpoint := &wal.Checkpoint{Index: 1, Term: 1, Machine: format.WithChecksum(newer[:len(newer)-4])}
 	if err := log.Append([]wal.Update{{Group: 7, Checkpoint: checkpoint}}); err != nil {
 		t.Fatal(err)
 	}

@@ -234,7 +234,7 @@ func (n *modelNode) play(steps int) error {
 		}
 		if v := r.log.View(); testing.Verbose() {
 			n.t.Logf("%d partition %d %s: offsets %d to %d, active %d, checkpoint %d, ranges %v",
-				step, r.number, name, v.Start(), v.End(), r.log.local.active.base, r.log.local.sortable, r.log.local.captureShared().ranges)
+				step, r.number, name, v.Start(), v.End(), r.log.local.active.Base, r.log.local.sortable, r.log.local.captureShared().Ranges)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -49,12 +50,12 @@ func (m *mixedFile) pin(from, to SegmentPosition, sp *span, base protocol.Offset
 	m.from = from
 	for at := from; at < to; at, base = from+m.pieces.Len(), protocol.NoOffset {
 		var err error
-		if r, end := m.segment.sharedRanges().part(at, to); r == nil {
+		if r, end := m.segment.sharedRanges().Part(at, to); r == nil {
 			if err = m.pinOwn(at, end, sp, base); err == nil && from+m.pieces.Len() < end {
 				return from + m.pieces.Len(), nil
 			}
 		} else if err = m.segment.addShared(&m.pieces, r, at, end); err != nil {
-			if r, _ = m.segment.sharedRanges().part(from+m.pieces.Len(), to); r == nil {
+			if r, _ = m.segment.sharedRanges().Part(from+m.pieces.Len(), to); r == nil {
 				continue // the sorter has copied these bytes meanwhile
 			}
 		}
@@ -124,28 +125,28 @@ func (m *mixedFile) Close() error {
 }
 
 // locateShared returns the batch in a range that holds an offset.
-func (s *Segment) locateShared(r *sharedRange, offset protocol.Offset) (batchPlace, error) {
-	if r.missing() {
-		return batchPlace{r.from, int(r.to - r.from), r.base}, s.missingError(r)
+func (s *Segment) locateShared(r *format.SharedRange, offset protocol.Offset) (batchPlace, error) {
+	if r.Missing() {
+		return batchPlace{r.From, int(r.To - r.From), r.Base}, s.missingError(r)
 	}
-	b, err := s.files.store.Find(r.group, offset)
+	b, err := s.files.store.Find(r.Group, offset)
 	if err == nil {
-		r.clip(&b)
+		r.Clip(&b)
 	}
-	return batchPlace{r.position(b.At), b.Size, b.Base}, s.sharedError(err)
+	return batchPlace{r.Position(b.At), b.Size, b.Base}, s.sharedError(err)
 }
 
 // sharedBatchAt returns the batch that has the byte at a position, or false if that is not in the shared log.
 func (s *Segment) sharedBatchAt(position SegmentPosition) (found sharedlog.Batch, ok bool) {
-	if r, _ := s.sharedRanges().part(position, position+1); r != nil {
+	if r, _ := s.sharedRanges().Part(position, position+1); r != nil {
 		return s.batchIn(r, position)
 	}
 	return found, false
 }
 
-func (s *Segment) batchIn(r *sharedRange, position SegmentPosition) (found sharedlog.Batch, ok bool) {
-	at := r.address(position)
-	err := s.files.store.Each(r.group, at, at+1, func(b sharedlog.Batch) error {
+func (s *Segment) batchIn(r *format.SharedRange, position SegmentPosition) (found sharedlog.Batch, ok bool) {
+	at := r.Address(position)
+	err := s.files.store.Each(r.Group, at, at+1, func(b sharedlog.Batch) error {
 		found = b
 		return nil
 	})
@@ -156,12 +157,12 @@ func (s *Segment) batchIn(r *sharedRange, position SegmentPosition) (found share
 // cut, if the read or the batch is large. Clients discard such a part. Verifying it takes a read of the whole
 // batch, and reading a large one from its distant place disturbs the kernel's read-ahead.
 func (sp *span) withoutPartialBatch(end SegmentPosition, isLargeRead bool) SegmentPosition {
-	r, _ := sp.sharedRanges().part(end, end+1)
+	r, _ := sp.sharedRanges().Part(end, end+1)
 	if r == nil || end == sp.size {
 		return end
 	}
 	if b, ok := sp.batchIn(r, end); ok && (isLargeRead || b.Size >= sharedlog.SendBytes) {
-		return r.position(b.At)
+		return r.Position(b.At)
 	}
 	return end
 }

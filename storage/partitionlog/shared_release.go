@@ -17,8 +17,8 @@ func (s *Shared) Releasing(group wal.GroupID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var needed []sharedlog.Claim
-	for _, r := range l.local.captureShared().ranges {
-		needed = append(needed, sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next})
+	for _, r := range l.local.captureShared().Ranges {
+		needed = append(needed, sharedlog.Claim{Group: r.Group, Base: r.Base, Next: r.Next})
 	}
 	return len(l.local.retired) > 0 || s.store.ClaimsBeyond(group, needed)
 }

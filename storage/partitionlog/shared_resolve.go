@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 )
 
@@ -17,10 +18,10 @@ import (
 // then move within the segment, whose offset index is built again, and copies may not fit into the gaps.
 
 // resolveAll returns the ranges of the State with their addresses.
-func (o *opening) resolveAll(ranges sharedRanges) (resolved sharedRanges, err error) {
+func (o *opening) resolveAll(ranges format.SharedRanges) (resolved format.SharedRanges, err error) {
 	for len(ranges) > 0 {
 		n := 1
-		for n < len(ranges) && ranges[n].group == ranges[0].group && ranges[n].base == ranges[n-1].next {
+		for n < len(ranges) && ranges[n].Group == ranges[0].Group && ranges[n].Base == ranges[n-1].Next {
 			n++
 		}
 		parts := o.resolveIntact(ranges[:n])
@@ -36,38 +37,38 @@ func (o *opening) resolveAll(ranges sharedRanges) (resolved sharedRanges, err er
 
 // resolveIntact resolves ranges with consecutive offsets by their first and their last batch, so that a start
 // reads no index for each segment. It returns nil unless all their batches are present.
-func (o *opening) resolveIntact(ranges sharedRanges) sharedRanges {
-	if slices.ContainsFunc(ranges[1:], func(r sharedRange) bool { return r.from > 0 }) {
+func (o *opening) resolveIntact(ranges format.SharedRanges) format.SharedRanges {
+	if slices.ContainsFunc(ranges[1:], func(r format.SharedRange) bool { return r.From > 0 }) {
 		return nil // A border within a segment may be an estimate.
 	}
-	all := sharedRange{group: ranges[0].group, base: ranges[0].base, next: ranges[len(ranges)-1].next}
+	all := format.SharedRange{Group: ranges[0].Group, Base: ranges[0].Base, Next: ranges[len(ranges)-1].Next}
 	parts, err := o.split(all)
-	if err != nil || len(parts) != 1 || parts[0].missing() {
+	if err != nil || len(parts) != 1 || parts[0].Missing() {
 		return nil
 	}
-	resolved, at := slices.Clone(ranges), parts[0].at
+	resolved, at := slices.Clone(ranges), parts[0].At
 	for i := range resolved {
-		resolved[i].at, at = at, at+resolved[i].to-resolved[i].from
+		resolved[i].At, at = at, at+resolved[i].To-resolved[i].From
 	}
-	if at != parts[0].at+parts[0].to {
+	if at != parts[0].At+parts[0].To {
 		return nil
 	}
 	return resolved
 }
 
 // resolveOneByOne is resolveAll for ranges that lack batches.
-func (o *opening) resolveOneByOne(ranges sharedRanges) (resolved sharedRanges, err error) {
+func (o *opening) resolveOneByOne(ranges format.SharedRanges) (resolved format.SharedRanges, err error) {
 	for len(ranges) > 0 {
 		joined, n := ranges[0], 1
-		for ; n < len(ranges) && ranges[n].group == joined.group && ranges[n].base == joined.next &&
-			ranges[n].from == joined.to; n++ {
-			joined.next, joined.to = ranges[n].next, ranges[n].to
+		for ; n < len(ranges) && ranges[n].Group == joined.Group && ranges[n].Base == joined.Next &&
+			ranges[n].From == joined.To; n++ {
+			joined.Next, joined.To = ranges[n].Next, ranges[n].To
 		}
 		parts, fits, err := o.resolveEach(ranges[:n])
 		if err == nil && !fits { // A file was put back whose size an earlier Open had to estimate.
-			var rejoined sharedRanges
-			if rejoined, fits, err = o.resolveEach(sharedRanges{joined}); fits {
-				parts, o.moved = rejoined, append(o.moved, joined.base)
+			var rejoined format.SharedRanges
+			if rejoined, fits, err = o.resolveEach(format.SharedRanges{joined}); fits {
+				parts, o.moved = rejoined, append(o.moved, joined.Base)
 			}
 		}
 		if err != nil {
@@ -79,7 +80,7 @@ func (o *opening) resolveOneByOne(ranges sharedRanges) (resolved sharedRanges, e
 }
 
 // resolveEach splits ranges into their parts. A range whose batches do not fit its size counts as missing.
-func (o *opening) resolveEach(ranges sharedRanges) (resolved sharedRanges, fits bool, err error) {
+func (o *opening) resolveEach(ranges format.SharedRanges) (resolved format.SharedRanges, fits bool, err error) {
 	fits = true
 	for _, r := range ranges {
 		parts, err := o.split(r)
@@ -87,8 +88,8 @@ func (o *opening) resolveEach(ranges sharedRanges) (resolved sharedRanges, fits 
 			return nil, false, err
 		}
 		if !o.arrange(parts, r) {
-			r.at = missingAddress
-			parts, fits = sharedRanges{r}, false
+			r.At = format.MissingAddress
+			parts, fits = format.SharedRanges{r}, false
 		}
 		resolved = append(resolved, parts...)
 	}
@@ -96,19 +97,19 @@ func (o *opening) resolveEach(ranges sharedRanges) (resolved sharedRanges, fits 
 }
 
 // split returns the parts of a range as if each began at position 0. Those of unknown size also end there.
-func (o *opening) split(r sharedRange) (parts sharedRanges, err error) {
-	next := r.base
+func (o *opening) split(r format.SharedRange) (parts format.SharedRanges, err error) {
+	next := r.Base
 	skipTo := func(base protocol.Offset) {
 		if base > next {
-			parts = append(parts, sharedRange{group: r.group, base: next, next: base, at: missingAddress})
+			parts = append(parts, format.SharedRange{Group: r.Group, Base: next, Next: base, At: format.MissingAddress})
 		}
 	}
 	for _, s := range o.committedStretches(r) {
-		first, err := o.log.files.store.Find(r.group, s.Base)
+		first, err := o.log.files.store.Find(r.Group, s.Base)
 		if err != nil {
 			return nil, err
 		}
-		last, err := o.log.files.store.Find(r.group, s.Next-1)
+		last, err := o.log.files.store.Find(r.Group, s.Next-1)
 		if err != nil {
 			return nil, err
 		}
@@ -123,27 +124,27 @@ func (o *opening) split(r sharedRange) (parts sharedRanges, err error) {
 			continue
 		}
 		skipTo(s.Base)
-		part := sharedRange{group: r.group, base: s.Base, next: s.Next, to: to - from, at: from}
+		part := format.SharedRange{Group: r.Group, Base: s.Base, Next: s.Next, To: to - from, At: from}
 		if s.Lost {
-			part.at = missingAddress
+			part.At = format.MissingAddress
 		}
 		parts, next = append(parts, part), s.Next
 	}
-	skipTo(r.next)
+	skipTo(r.Next)
 	return parts, nil
 }
 
 // committedStretches returns what the shared log knows of a range, joined across leader epochs. A batch of
 // the wrong epoch does not count: it was never committed, and its replacement is missing.
-func (o *opening) committedStretches(r sharedRange) (found []sharedlog.Stretch) {
-	for _, s := range o.log.files.store.Stretches(sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next}) {
-		if s.Next > o.state.start { // The history of deleted records is forgotten.
-			first := max(s.Base, o.state.start)
-			if o.state.epochs.at(first) != s.Epoch {
+func (o *opening) committedStretches(r format.SharedRange) (found []sharedlog.Stretch) {
+	for _, s := range o.log.files.store.Stretches(sharedlog.Claim{Group: r.Group, Base: r.Base, Next: r.Next}) {
+		if s.Next > o.state.Start { // The history of deleted records is forgotten.
+			first := max(s.Base, o.state.Start)
+			if o.state.Epochs.At(first) != s.Epoch {
 				continue
 			}
-			if i := slices.IndexFunc(o.state.epochs, func(e epochStart) bool { return e.Start > first }); i >= 0 {
-				s.Next = min(s.Next, o.state.epochs[i].Start)
+			if i := slices.IndexFunc(o.state.Epochs, func(e format.EpochStart) bool { return e.Start > first }); i >= 0 {
+				s.Next = min(s.Next, o.state.Epochs[i].Start)
 			}
 		}
 		if n := len(found) - 1; n >= 0 && found[n].Next == s.Base && found[n].Lost == s.Lost {
@@ -156,29 +157,29 @@ func (o *opening) committedStretches(r sharedRange) (found []sharedlog.Stretch) 
 }
 
 // arrange gives the result of split its positions, and reports whether it fills the range.
-func (o *opening) arrange(parts sharedRanges, r sharedRange) bool {
-	spare, gaps, offsets := r.to-r.from, int64(0), int64(0)
+func (o *opening) arrange(parts format.SharedRanges, r format.SharedRange) bool {
+	spare, gaps, offsets := r.To-r.From, int64(0), int64(0)
 	for _, part := range parts {
-		if spare -= part.to; part.to == 0 {
-			gaps, offsets = gaps+1, offsets+int64(part.next-part.base)
+		if spare -= part.To; part.To == 0 {
+			gaps, offsets = gaps+1, offsets+int64(part.Next-part.Base)
 		}
 	}
 	if spare < gaps*batch.HeaderSize || gaps == 0 && spare > 0 {
 		return false
 	}
 	if gaps > 1 {
-		o.moved = append(o.moved, r.base)
+		o.moved = append(o.moved, r.Base)
 	}
-	at := r.from
+	at := r.From
 	for i := range parts {
 		part := &parts[i]
-		size, count := part.to, int64(part.next-part.base)
+		size, count := part.To, int64(part.Next-part.Base)
 		if size == 0 {
 			gaps--
 			size = min(max(spare*count/offsets, batch.HeaderSize), spare-gaps*batch.HeaderSize)
 			spare, offsets = spare-size, offsets-count
 		}
-		part.from, part.to, at = at, at+size, at+size
+		part.From, part.To, at = at, at+size, at+size
 	}
 	return true
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -36,7 +37,7 @@ type Sort struct {
 
 // sortedCopy is a range that is written to its segment file and not yet synced.
 type sortedCopy struct {
-	sharedRange
+	format.SharedRange
 	segment  *Segment
 	file     *handle
 	diverged bool // Segment.diverged when the file was opened
@@ -74,17 +75,17 @@ func (s *Sort) Copy(buffer []byte) (int64, error) {
 	if c.segment == nil {
 		return 0, err
 	}
-	if err = s.copy(&c, buffer); err != nil || c.to == c.from {
+	if err = s.copy(&c, buffer); err != nil || c.To == c.From {
 		c.file.release()
 		return 0, err
 	}
-	if n := len(s.copies) - 1; n >= 0 && s.copies[n].file == c.file && s.copies[n].to == c.from {
-		s.copies[n].next, s.copies[n].to = c.next, c.to
+	if n := len(s.copies) - 1; n >= 0 && s.copies[n].file == c.file && s.copies[n].To == c.From {
+		s.copies[n].Next, s.copies[n].To = c.Next, c.To
 		c.file.release()
 	} else {
 		s.copies = append(s.copies, c)
 	}
-	return c.to - c.from, nil
+	return c.To - c.From, nil
 }
 
 // next opens the segment of the first range that has wanted batches. The result has no segment if there is
@@ -102,10 +103,10 @@ func (s *Sort) next() (sortedCopy, error) {
 		w.Next = min(w.Next, l.local.sortable)
 		for _, segment := range l.local.segments[max(0, l.View().find(w.Base)):] {
 			for _, r := range segment.sharedRanges() {
-				if max(r.base, w.Base) >= min(r.next, w.Next) || r.missing() || segment.longer.Load() {
+				if max(r.Base, w.Base) >= min(r.Next, w.Next) || r.Missing() || segment.longer.Load() {
 					continue
 				}
-				w.Base = max(r.base, w.Base)
+				w.Base = max(r.Base, w.Base)
 				file, err := segment.acquireForAppend()
 				if err != nil {
 					return sortedCopy{}, err
@@ -133,14 +134,14 @@ func (l *Log) sortError() error {
 
 // copy narrows c to the next wanted batches and writes them. It skips a damaged batch.
 func (s *Sort) copy(c *sortedCopy, buffer []byte) error {
-	store, w, whole := s.log.files.store, &s.wanted[0], c.sharedRange
-	first, err := store.Find(c.group, w.Base)
+	store, w, whole := s.log.files.store, &s.wanted[0], c.SharedRange
+	first, err := store.Find(c.Group, w.Base)
 	if err != nil {
 		return err
 	}
-	c.base, c.from, s.batches = first.Base, whole.position(first.At), s.batches[:0]
-	limit := min(first.At+int64(len(buffer)), whole.address(whole.to))
-	err = store.Each(c.group, first.At, limit, func(b sharedlog.Batch) error {
+	c.Base, c.From, s.batches = first.Base, whole.Position(first.At), s.batches[:0]
+	limit := min(first.At+int64(len(buffer)), whole.Address(whole.To))
+	err = store.Each(c.Group, first.At, limit, func(b sharedlog.Batch) error {
 		if b.Base < w.Next && b.At+int64(b.Size) <= limit {
 			s.batches = append(s.batches, b)
 		}
@@ -154,30 +155,30 @@ func (s *Sort) copy(c *sortedCopy, buffer []byte) error {
 		return s.copyOne(c, &whole, &first, buffer)
 	}
 	last := &s.batches[intact-1]
-	c.to, c.next, w.Base = whole.position(last.At)+int64(last.Size), last.Next, last.Next
-	return c.write(buffer[:c.to-c.from], c.from)
+	c.To, c.Next, w.Base = whole.Position(last.At)+int64(last.Size), last.Next, last.Next
+	return c.write(buffer[:c.To-c.From], c.From)
 }
 
 // copyOne copies a batch that is larger than buffer, or reports that it is damaged. It verifies the batch
 // before it writes any of it, and again as it writes, since those bytes become the only local copy.
-func (s *Sort) copyOne(c *sortedCopy, whole *sharedRange, b *sharedlog.Batch, buffer []byte) error {
+func (s *Sort) copyOne(c *sortedCopy, whole *format.SharedRange, b *sharedlog.Batch, buffer []byte) error {
 	pieces, w := s.log.files.store.NewPieces(), &s.wanted[0]
 	defer pieces.Close()
-	err := c.segment.addShared(&pieces, whole, c.from, c.from+int64(b.Size))
+	err := c.segment.addShared(&pieces, whole, c.From, c.From+int64(b.Size))
 	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
-		s.Damaged, w.Base, c.to = append(s.Damaged, damaged), damaged.Batch.Next, c.from
+		s.Damaged, w.Base, c.To = append(s.Damaged, damaged), damaged.Batch.Next, c.From
 		return nil
 	} else if err != nil {
 		return err
 	}
-	c.to, c.next, w.Base = c.from+pieces.Len(), b.Next, b.Next
-	stream := batchStream{next: c.base}
-	for at := c.from; at < c.to; at += int64(len(buffer)) {
-		part := buffer[:min(int64(len(buffer)), c.to-at)]
-		if _, err := pieces.ReadAt(part, at-c.from); err != nil {
+	c.To, c.Next, w.Base = c.From+pieces.Len(), b.Next, b.Next
+	stream := batchStream{next: c.Base}
+	for at := c.From; at < c.To; at += int64(len(buffer)) {
+		part := buffer[:min(int64(len(buffer)), c.To-at)]
+		if _, err := pieces.ReadAt(part, at-c.From); err != nil {
 			return err
 		}
-		if !stream.accepts(part) || at+int64(len(part)) == c.to && stream.next != c.next {
+		if !stream.accepts(part) || at+int64(len(part)) == c.To && stream.next != c.Next {
 			return fmt.Errorf("sort into %s: the batch at %d has changed", c.segment.Name(), stream.next)
 		}
 		if err := c.write(part, at); err != nil {
@@ -219,7 +220,7 @@ func (s *Sort) Commit() (checkpoint bool, err error) {
 			_, _ = sp.indexes() // readers that need the index get the error
 		}
 		if s.Cold {
-			vfs.EvictRange(c.file.file, c.from, c.to-c.from)
+			vfs.EvictRange(c.file.file, c.From, c.To-c.From)
 		}
 	}
 	rest, checkpoint, err := s.dropRanges()
@@ -242,7 +243,7 @@ func (s *Sort) dropRanges() (rest *capture, checkpoint bool, err error) {
 		if c.segment.base < l.local.segments[0].base || c.segment.diverged != c.diverged || c.file.orphaned.Load() {
 			continue // the segment is deleted, or its file is replaced by another one
 		}
-		c.segment.setSharedRanges(c.segment.sharedRanges().without(c.sharedRange))
+		c.segment.setSharedRanges(c.segment.sharedRanges().Without(c.SharedRange))
 		c.segment.trimSharedDamage()
 		sorted[c.segment] = true
 		if c.segment != l.local.last() && len(c.segment.sharedRanges()) == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -26,8 +27,8 @@ type StrayCopy struct {
 
 	fs       vfs.FS
 	store    *sharedlog.Store
-	original string // the directory before SetAside
-	state    state  // its ranges shrink as they are copied
+	original string       // the directory before SetAside
+	state    format.State // its ranges shrink as they are copied
 	batches  []batch.Batch
 	base     protocol.Offset // of the segment for batches
 	size     SegmentPosition // of that segment
@@ -46,9 +47,9 @@ func (s *Shared) NewStrayCopy(
 	fs vfs.FS, parent string, group wal.GroupID, checkpoint State, batches []batch.Batch,
 ) *StrayCopy {
 	c := &StrayCopy{fs: fs, store: s.store}
-	c.state, _ = decodeState(checkpoint) // Bytes that are no State refer to no batches.
-	c.original = path.Join(parent, cmp.Or(c.state.shared.name, fmt.Sprintf("raft-group-%d", group)))
-	for len(batches) > 0 && batches[0].LastOffset() < c.state.end { // A snapshot has brought these.
+	c.state, _ = format.DecodeState(checkpoint) // Bytes that are no State refer to no batches.
+	c.original = path.Join(parent, cmp.Or(c.state.Shared.Name, fmt.Sprintf("raft-group-%d", group)))
+	for len(batches) > 0 && batches[0].LastOffset() < c.state.End { // A snapshot has brought these.
 		batches = batches[1:]
 	}
 	if c.batches = batches; len(batches) > 0 {
@@ -58,7 +59,7 @@ func (s *Shared) NewStrayCopy(
 }
 
 // Done reports whether all records are durable in Dir.
-func (c *StrayCopy) Done() bool { return len(c.state.shared.ranges) == 0 && len(c.batches) == 0 }
+func (c *StrayCopy) Done() bool { return len(c.state.Shared.Ranges) == 0 && len(c.batches) == 0 }
 
 // Step verifies, copies and syncs the next batches. After an error other than ErrNotSetAside the copy is
 // over.
@@ -68,7 +69,7 @@ func (c *StrayCopy) Step() error {
 			return err
 		}
 	}
-	if len(c.state.shared.ranges) > 0 {
+	if len(c.state.Shared.Ranges) > 0 {
 		return c.copyRange()
 	}
 	var data []byte
@@ -81,7 +82,7 @@ func (c *StrayCopy) Step() error {
 
 // findDirectory sets Dir to the last name that SetAside has used for the partition, or creates the first.
 func (c *StrayCopy) findDirectory() error {
-	topicID := c.state.shared.topicID
+	topicID := c.state.Shared.TopicID
 	if id, err := TopicIDOf(c.fs, c.original); err == nil && id == topicID {
 		return ErrNotSetAside
 	}
@@ -96,7 +97,7 @@ func (c *StrayCopy) findDirectory() error {
 		return err
 	}
 	if _, err := TopicIDOf(c.fs, c.Dir); err != nil && topicID != [16]byte{} {
-		if err := vfs.WriteFileSync(c.fs, path.Join(c.Dir, nameMetadata), formatMetadata(topicID)); err != nil {
+		if err := vfs.WriteFileSync(c.fs, path.Join(c.Dir, format.NameMetadata), format.EncodeMetadata(topicID)); err != nil {
 			return err
 		}
 	}
@@ -105,46 +106,46 @@ func (c *StrayCopy) findDirectory() error {
 
 // copyRange copies batches from the beginning of the first shared range.
 func (c *StrayCopy) copyRange() error {
-	shared := &c.state.shared
-	r, segment := &shared.ranges[0], c.state.active.base
-	for _, closed := range shared.closed {
-		if closed.base <= r.base && r.base < closed.end {
-			segment = closed.base
+	shared := &c.state.Shared
+	r, segment := &shared.Ranges[0], c.state.Active.Base
+	for _, closed := range shared.Closed {
+		if closed.Base <= r.Base && r.Base < closed.End {
+			segment = closed.Base
 		}
 	}
-	first, err := c.store.Find(r.group, r.base)
+	first, err := c.store.Find(r.Group, r.Base)
 	if err != nil {
-		return fmt.Errorf("find offset %d: %w", r.base, err)
+		return fmt.Errorf("find offset %d: %w", r.Base, err)
 	}
 	pieces := c.store.NewPieces()
 	defer pieces.Close()
-	limit := first.At + min(strayStepBytes, r.to-r.from)
-	err = c.store.Each(r.group, first.At, limit, func(b sharedlog.Batch) error {
-		if b.Next > c.state.start && b.Epoch != c.state.epochs.at(b.Next-1) {
+	limit := first.At + min(strayStepBytes, r.To-r.From)
+	err = c.store.Each(r.Group, first.At, limit, func(b sharedlog.Batch) error {
+		if b.Next > c.state.Start && b.Epoch != c.state.Epochs.At(b.Next-1) {
 			return fmt.Errorf("the file with the committed batch at offset %d is missing", b.Base)
 		}
-		err := pieces.Add(r.group, b.At, b.At+int64(b.Size))
+		err := pieces.Add(r.Group, b.At, b.At+int64(b.Size))
 		if err == nil {
-			r.base = b.Next
+			r.Base = b.Next
 		}
 		return err
 	})
 	if err != nil && !errors.Is(err, sharedlog.ErrManyPieces) {
 		return err
 	}
-	data, position := make([]byte, pieces.Len()), r.from
+	data, position := make([]byte, pieces.Len()), r.From
 	if _, err := pieces.ReadAt(data, 0); err != nil {
 		return err
 	}
-	if r.from += pieces.Len(); r.from >= r.to {
-		shared.ranges = shared.ranges[1:]
+	if r.From += pieces.Len(); r.From >= r.To {
+		shared.Ranges = shared.Ranges[1:]
 	}
 	return c.fill(segment, position, data)
 }
 
 // fill writes data to a hole of a segment file, durably.
 func (c *StrayCopy) fill(segment protocol.Offset, position SegmentPosition, data []byte) error {
-	name := path.Join(c.Dir, fileName(segment, suffixLog))
+	name := path.Join(c.Dir, format.FileName(segment, format.SuffixLog))
 	file, err := c.fs.OpenReadWrite(name)
 	if vfs.IsNotExist(err) {
 		file, err = c.fs.Create(name)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -127,7 +128,7 @@ func TestLargeActiveIndexesRollOverTheBudget(t *testing.T) {
 			quiet.produce(sentAt(quiet.log.View().End(), 1))
 			quiet.checkpointNow()
 		}
-		if got := len(busy.log.local.active.offsets) + len(busy.log.local.active.times); got > share+20 {
+		if got := len(busy.log.local.active.Offsets) + len(busy.log.local.active.Times); got > share+20 {
 			t.Fatalf("the active index has %d bytes, want at most one batch more than %d", got, share)
 		}
 	}
@@ -150,8 +151,8 @@ func TestOnlyAQuietCompactedLogLeavesItsBatchesToTheSorter(t *testing.T) {
 			record := batch.Record{Key: []byte("a"), Value: make([]byte, 32<<10)}
 			r.produce(batch.Build(batch.Options{BaseOffset: r.log.View().End()}, record))
 		}
-		for _, part := range r.log.local.captureShared().ranges {
-			sharedBytes += part.to - part.from
+		for _, part := range r.log.local.captureShared().Ranges {
+			sharedBytes += part.To - part.From
 		}
 		return sharedBytes
 	}
@@ -222,21 +223,21 @@ func TestStateOfVersion7HasItsRecordedFormat(t *testing.T) {
 	for offset := range protocol.Offset(8) {
 		table.Update(sentAt(offset, int64(offset%3)))
 	}
-	want.snapshotOffset, want.producersEnd = noOffset, want.end
-	want.shared = sharedState{
-		topicID: testTopic, name: "topic-0", producers: encodeInlineProducers(table), closed: sampleManifest(),
-		ranges: sharedRanges{
-			{group: 7, base: 5, next: 9, from: 100, to: 500}, {group: 7, base: 9, next: 20, to: 600},
-			{group: 1 << 40, base: 80, next: 90, from: 3000, to: 4000},
+	want.SnapshotOffset, want.ProducersEnd = noOffset, want.End
+	want.Shared = format.SharedState{
+		TopicID: testTopic, Name: "topic-0", Producers: encodeInlineProducers(table), Closed: sampleManifest(),
+		Ranges: format.SharedRanges{
+			{Group: 7, Base: 5, Next: 9, From: 100, To: 500}, {Group: 7, Base: 9, Next: 20, To: 600},
+			{Group: 1 << 40, Base: 80, Next: 90, From: 3000, To: 4000},
 		},
 	}
 	if *rewriteState {
-		must(t, os.WriteFile(golden, want.encode(), 0o644))
+		must(t, os.WriteFile(golden, want.Encode(), 0o644))
 	}
 	data, err := os.ReadFile(golden)
 	must(t, err)
-	got, err := decodeState(data)
-	if err != nil || data[0] != 7 || !bytes.Equal(want.encode(), data) || !reflect.DeepEqual(got.shared, want.shared) {
+	got, err := format.DecodeState(data)
+	if err != nil || data[0] != 7 || !bytes.Equal(want.Encode(), data) || !reflect.DeepEqual(got.Shared, want.Shared) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	claims := []sharedlog.Claim{{Group: 7, Base: 5, Next: 20}, {Group: 1 << 40, Base: 80, Next: 90}}
@@ -244,7 +245,7 @@ func TestStateOfVersion7HasItsRecordedFormat(t *testing.T) {
 		t.Errorf("got the claims %v, want %v", got, claims)
 	}
 	for n := range len(data) - 4 {
-		if _, err := decodeState(sealed(data[:n])); err == nil {
+		if _, err := format.DecodeState(sealed(data[:n])); err == nil {
 			t.Errorf("the first %d bytes pass for a State", n)
 		}
 	}

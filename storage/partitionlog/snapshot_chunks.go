@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // The wire format of a snapshot transfer. Chunks go from a SnapshotSource to Restore on another node, which
@@ -83,7 +84,7 @@ func newChunk(kind byte, body int) []byte {
 
 // openChunk verifies the checksum and the version of a chunk, and returns its kind and body.
 func openChunk(chunk []byte) (kind byte, body []byte, err error) {
-	body = withoutChecksum(chunk)
+	body = format.WithoutChecksum(chunk)
 	if len(body) < 2 {
 		return 0, nil, snapshotError("a chunk of %d bytes fails its checksum", len(chunk))
 	}
@@ -100,7 +101,7 @@ type header struct {
 	from         protocol.Offset
 	end          protocol.Offset
 	producersEnd protocol.Offset
-	epochs       epochs
+	epochs       format.Epochs
 	purged       protocol.Offset
 	full         bool
 	remote       *remoteTable
@@ -125,11 +126,11 @@ func (h *header) encode() []byte {
 		data = h.remote.encode(data)
 	}
 	if kind != chunkHeader {
-		data = append(binary.AppendUvarint(data, uint64(h.purged)), flag(h.full))
+		data = append(binary.AppendUvarint(data, uint64(h.purged)), format.Flag(h.full))
 	}
 	data = append(data, h.topicID[:]...)
-	data = appendUvarints(data, h.start, h.from, h.end, h.producersEnd)
-	return withChecksum(h.epochs.encode(data))
+	data = format.AppendUvarints(data, h.start, h.from, h.end, h.producersEnd)
+	return format.WithChecksum(h.epochs.Encode(data))
 }
 
 // isHeader reports whether chunks of a kind come first.
@@ -139,15 +140,15 @@ func isHeader(kind byte) bool {
 
 func decodeHeader(kind byte, body []byte) (header, error) {
 	var h header
-	d := newDecoder(body)
+	d := format.NewDecoder(body)
 	if kind == chunkEviction {
-		h.evictTo = d.offset()
+		h.evictTo = d.Offset()
 	}
 	if kind == chunkRemote || kind == chunkEviction {
 		h.remote = decodeTable(&d)
 	}
 	if kind != chunkHeader {
-		h.purged = d.offset()
+		h.purged = d.Offset()
 		h.full = d.UvarintUpTo(1) == 1
 		d.FailIf(h.purged == 0 && (kind == chunkPurged || h.full))
 	}
@@ -155,8 +156,8 @@ func decodeHeader(kind byte, body []byte) (header, error) {
 		return h, snapshotError("a header of %d bytes", len(body))
 	}
 	copy(h.topicID[:], d.Take(len(h.topicID)))
-	h.start, h.from, h.end, h.producersEnd = d.offset(), d.offset(), d.offset(), d.offset()
-	h.epochs = d.epochs()
+	h.start, h.from, h.end, h.producersEnd = d.Offset(), d.Offset(), d.Offset(), d.Offset()
+	h.epochs = d.Epochs()
 	if !d.Done() || !h.valid() {
 		return h, snapshotError("the parts of the header do not fit together")
 	}
@@ -164,18 +165,18 @@ func decodeHeader(kind byte, body []byte) (header, error) {
 }
 
 func (h *header) valid() bool {
-	if h.start > h.end || h.from > h.end || h.producersEnd > h.end || !h.epochs.valid() {
+	if h.start > h.end || h.from > h.end || h.producersEnd > h.end || !h.epochs.Valid() {
 		return false
 	}
 	if h.remote != nil && (h.remote.end > h.end || h.remote.start > h.start || h.evictTo > h.end) {
 		return false
 	}
-	return h.start == h.end || h.epochs.at(h.start) != protocol.NoLeaderEpoch
+	return h.start == h.end || h.epochs.At(h.start) != protocol.NoLeaderEpoch
 }
 
 // epochAt returns the epoch that the history has for a batch; the log start may cut the first one.
 func (h *header) epochAt(base protocol.Offset) protocol.LeaderEpoch {
-	return h.epochs.at(max(base, h.start))
+	return h.epochs.At(max(base, h.start))
 }
 
 // have describes the log of the replica that requests a snapshot transfer.
@@ -196,20 +197,20 @@ func (h *have) encode() []byte {
 		data[0] = haveVersionRecopy
 		data = binary.AppendUvarint(data, uint64(h.compacted))
 	}
-	return withChecksum(data)
+	return format.WithChecksum(data)
 }
 
 func decodeHave(data []byte) (have, error) {
 	h := have{epoch: protocol.NoLeaderEpoch}
-	d := checked(data, haveVersionRecopy)
+	d := format.Checked(data, haveVersionRecopy)
 	if d.Failed() || d.Len() < len(h.topicID) {
 		return h, errors.New("unknown format of the description of the replica's log")
 	}
 	copy(h.topicID[:], d.Take(len(h.topicID)))
-	h.end = d.offset()
-	epoch := d.offset() - 1
+	h.end = d.Offset()
+	epoch := d.Offset() - 1
 	if h.recopy = data[0] == haveVersionRecopy; h.recopy {
-		h.compacted = d.offset()
+		h.compacted = d.Offset()
 	}
 	if !d.Done() || epoch > 1<<31-1 {
 		return h, errors.New("inconsistent description of the replica's log")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -49,9 +50,9 @@ func (l *localLog) matchesFile(b batch.Batch) (bool, error) {
 	}
 	defer h.release()
 	var head [batch.HeaderSize]byte
-	if n, err := h.file.ReadAt(head[:], l.active.size); n < len(head) {
+	if n, err := h.file.ReadAt(head[:], l.active.Size); n < len(head) {
 		if err != nil && err != io.EOF {
-			return false, fmt.Errorf("read %s at %d: %w", l.last().Name(), l.active.size, err)
+			return false, fmt.Errorf("read %s at %d: %w", l.last().Name(), l.active.Size, err)
 		}
 		// The file ends here. If the next one begins at another offset, it belongs to a snapshot transfer
 		// that started over.
@@ -67,11 +68,11 @@ func (l *localLog) matchesFile(b batch.Batch) (bool, error) {
 // diverge stops the replay of the old files. If the active segment's file continues beyond the end of the
 // log, it closes that segment and starts a new one.
 func (l *localLog) diverge(end protocol.Offset) error {
-	s, longer := l.last(), l.replay.size > l.active.size
+	s, longer := l.last(), l.replay.size > l.active.Size
 	if err := l.leaveReplay(); err != nil {
 		return err
 	}
-	if l.active.size == 0 {
+	if l.active.Size == 0 {
 		s.closeFile()
 		l.segments = append(slices.Clone(l.segments[:len(l.segments)-1]), newSegment(l.files, end))
 		return removeSegmentFiles(l.files, end)
@@ -166,7 +167,7 @@ func (s *Segment) shorten(size SegmentPosition) error {
 
 // copyTo replaces the segment's file by a copy of its first size bytes.
 func (s *Segment) copyTo(from vfs.File, size SegmentPosition) error {
-	temporary := s.Name() + suffixTemp
+	temporary := s.Name() + format.SuffixTemp
 	to, err := s.files.fs.Create(temporary)
 	if err != nil {
 		return err

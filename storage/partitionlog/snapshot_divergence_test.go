@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -104,7 +105,7 @@ func (w *interrupted) check(t *testing.T, state State) {
 	must(t, err)
 	logs := 0
 	for _, name := range names {
-		if _, suffix, _ := parseName(name); suffix == suffixLog {
+		if _, suffix, _ := format.ParseName(name); suffix == format.SuffixLog {
 			logs++
 		}
 	}
@@ -112,8 +113,8 @@ func (w *interrupted) check(t *testing.T, state State) {
 		t.Errorf("got %v for %d segments", names, n)
 	}
 	for _, s := range w.log.local.segments[:len(w.log.local.segments)-1] {
-		if file, err := w.fs.Stat(s.Name()); err != nil || file.Size != s.info.Load().size {
-			t.Errorf("%s has %d bytes, want %d, %v", s.Name(), file.Size, s.info.Load().size, err)
+		if file, err := w.fs.Stat(s.Name()); err != nil || file.Size != s.info.Load().Size {
+			t.Errorf("%s has %d bytes, want %d, %v", s.Name(), file.Size, s.info.Load().Size, err)
 		}
 	}
 	wantContents(t, openLog(t, w.fs.DurableClone(), compactConfig(), state, Boot).View(), want...)
@@ -194,8 +195,8 @@ func TestAFullDiskDoesNotKeepALongFile(t *testing.T) {
 		t.Fatal("the first segment ends where its file does")
 	}
 	w.fs.SetCapacity(1<<40 - space.Free + 1)
-	must(t, s.shorten(s.info.Load().size))
-	if file, err := w.fs.Stat(s.Name()); err != nil || file.Size != s.info.Load().size {
-		t.Errorf("got %d bytes, want %d, %v", file.Size, s.info.Load().size, err)
+	must(t, s.shorten(s.info.Load().Size))
+	if file, err := w.fs.Stat(s.Name()); err != nil || file.Size != s.info.Load().Size {
+		t.Errorf("got %d bytes, want %d, %v", file.Size, s.info.Load().Size, err)
 	}
 }

@@ -7,45 +7,9 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
-
-// futureID identifies the directory of a future log, which is the target of a full re-replication.
-//
-// A replica whose log ends below the sender's purged offset (compaction_purge.go) cannot continue from its
-// end: some of its records may have been deleted or aborted, and the tombstones and markers that say so are
-// gone. So it receives the whole log again, in a second directory:
-//
-//	orders-3             the current log: it still serves reads and takes the entries that are applied
-//	orders-3.1-future    the future log; or .2-future
-//
-// The future log is restored like the log of a new replica. Then its State, which names the directory, is
-// written to the WAL. After that PromoteFuture deletes the old directory and renames the future one. If a
-// crash comes between these two steps, Open does so.
-//
-// After an earlier crash the State does not name the directory, and Open deletes it. There are two names
-// because the State of one future log may still be the last in the WAL when the next re-replication begins.
-// Kafka uses the suffix -future for the same purpose.
-type futureID byte
-
-// noFuture is the futureID of a State that does not belong to a future log.
-const noFuture futureID = 0
-
-// futureSuffixes are the directory suffixes for the futureIDs 1 and 2.
-var futureSuffixes = [...]string{".1-future", ".2-future"}
-
-func (r futureID) dir(dir string) string { return siblingDir(dir, futureSuffixes[r-1]) }
-
-// bit returns the bit of r in futureLog.whole, or 0 for noFuture.
-func (r futureID) bit() uint8 { return 1 << r &^ 1 }
-
-// other returns the futureID that is safe to use while a State that names r may be the last in the WAL.
-func (r futureID) other() futureID {
-	if r == 1 {
-		return 2
-	}
-	return 1
-}
 
 // futureLog is the state of a full re-replication.
 //
@@ -55,10 +19,10 @@ type futureLog struct {
 
 	log    *Log            // nil if there is none
 	end    protocol.Offset // end of the sender's log
-	number futureID
-	last   futureID // the last id for which a State may exist
-	opened futureID // the id in the State at which the log was opened
-	whole  uint8    // a bit for each id that may be complete but is not promoted yet
+	number format.FutureID
+	last   format.FutureID // the last id for which a State may exist
+	opened format.FutureID // the id in the State at which the log was opened
+	whole  uint8           // a bit for each id that may be complete but is not promoted yet
 }
 
 // maybeStartFuture opens a future log if the first chunk of a transfer announces a full re-replication.
@@ -83,8 +47,8 @@ func (l *Log) maybeStartFuture(chunk []byte) error {
 // start opens an empty future log beside the current one, which v shows. end is that of the sender's log.
 func (r *futureLog) start(f *files, c Config, v *View, end protocol.Offset) (err error) {
 	r.abort()
-	r.number, r.end, r.before = r.last.other(), end, v
-	r.log, err = openFuture(f.fs, r.number.dir(f.dir), c)
+	r.number, r.end, r.before = r.last.Other(), end, v
+	r.log, err = openFuture(f.fs, r.number.Dir(f.dir), c)
 	return err
 }
 
@@ -108,12 +72,12 @@ func (r *futureLog) abort() {
 // dropStale deletes the future log if the checkpoint s shows that the current log has overtaken it. No
 // State of the future log can follow such a checkpoint. An incomplete one also goes once the current log has
 // caught up by itself or is trimmed, so that it does not keep deleted records of an idle partition.
-func (r *futureLog) dropStale(s *state, f *files) error {
-	if r.log == nil || s.end < r.end {
+func (r *futureLog) dropStale(s *format.State, f *files) error {
+	if r.log == nil || s.End < r.end {
 		return nil
 	}
-	changed := s.end > r.before.end || s.start > r.before.start
-	if s.end == r.end && (r.whole != 0 || !changed) {
+	changed := s.End > r.before.end || s.Start > r.before.start
+	if s.End == r.end && (r.whole != 0 || !changed) {
 		return nil
 	}
 	r.abort()
@@ -142,13 +106,13 @@ func (r *futureLog) restored(f *files) (State, error) {
 		}
 		return nil, err
 	}
-	s, err := decodeState(copied)
+	s, err := format.DecodeState(copied)
 	if err != nil {
 		return nil, err
 	}
-	s.future, r.last = r.number, r.number
-	r.whole |= r.number.bit()
-	return s.encode(), nil
+	s.Future, r.last = r.number, r.number
+	r.whole |= r.number.Bit()
+	return s.Encode(), nil
 }
 
 // PromoteFuture returns the log to use once checkpoint is durable in the WAL. That is l itself, unless
@@ -157,8 +121,8 @@ func (r *futureLog) restored(f *files) (State, error) {
 func (l *Log) PromoteFuture(checkpoint State) (*Log, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s, err := decodeState(checkpoint)
-	if err != nil || l.futureLog.whole&s.future.bit() == 0 {
+	s, err := format.DecodeState(checkpoint)
+	if err != nil || l.futureLog.whole&s.Future.Bit() == 0 {
 		return l, err
 	}
 	if err := l.usable(); err != nil {
@@ -194,14 +158,14 @@ func (l *Log) PromoteFuture(checkpoint State) (*Log, error) {
 // other.
 func (o *opening) recoverFutures() error {
 	f := o.log.files
-	for i := range futureSuffixes {
-		number := futureID(i + 1)
-		dir := number.dir(f.dir)
+	for i := range format.FutureSuffixes {
+		number := format.FutureID(i + 1)
+		dir := number.Dir(f.dir)
 		switch _, err := f.fs.Stat(dir); {
 		case vfs.IsNotExist(err):
 		case err != nil:
 			return err
-		case number == o.state.future:
+		case number == o.state.Future:
 			if err := o.takeOver(dir); err != nil {
 				return fmt.Errorf("take over %s: %w", dir, err)
 			}
@@ -211,7 +175,7 @@ func (o *opening) recoverFutures() error {
 			}
 		}
 	}
-	o.log.futureLog.last, o.log.futureLog.opened = o.state.future, o.state.future
+	o.log.futureLog.last, o.log.futureLog.opened = o.state.Future, o.state.Future
 	return nil
 }
 
@@ -237,8 +201,8 @@ func (o *opening) takeOver(dir string) error {
 
 // removeFutures deletes the future logs of the partition in dir.
 func removeFutures(fs vfs.FS, dir string) error {
-	for i := range futureSuffixes {
-		if err := removeIfPresent(fs, futureID(i+1).dir(dir)); err != nil {
+	for i := range format.FutureSuffixes {
+		if err := removeIfPresent(fs, format.FutureID(i+1).Dir(dir)); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -236,7 +237,7 @@ func TestWhatWasPurgedIsKnownAfterACrash(t *testing.T) {
 	if got := l.files.purge.purged(); got != 3 {
 		t.Errorf("got purged below %d, want 3", got)
 	}
-	must(t, fs.FlipBit(testDir+"/"+nameProgress, 3, 1))
+	must(t, fs.FlipBit(testDir+"/"+format.NameProgress, 3, 1))
 	l = openLog(t, fs, compactConfig(), s, Boot)
 	if got := l.files.purge.purged(); got != l.View().End() {
 		t.Errorf("got purged below %d, want %d", got, l.View().End())
@@ -258,7 +259,7 @@ func TestRemoveDeletesFutureLogs(t *testing.T) {
 	chunk, err := source.Next()
 	must(t, err)
 	must(t, away.Restore(chunk, true))
-	if _, err := fs.Stat(futureID(1).dir(testDir)); err != nil {
+	if _, err := fs.Stat(format.FutureID(1).Dir(testDir)); err != nil {
 		t.Errorf("there is no copy: %v", err)
 	}
 	must(t, away.Delete())
@@ -284,7 +285,7 @@ func TestTheLongestNamesHaveSpace(t *testing.T) {
 				must(t, Remove(fs, first, testTopic))
 			}
 		}
-		if a, b := futureID(1).dir(first), futureID(1).dir(second); a == b {
+		if a, b := format.FutureID(1).Dir(first), format.FutureID(1).Dir(second); a == b {
 			t.Errorf("got %s for two partitions", a)
 		}
 		must(t, Remove(fs, first, testTopic))
@@ -304,7 +305,7 @@ func TestARemovedProgressFileBringsNoKeyBack(t *testing.T) {
 	age(t, l)
 	state := checkpoint(t, l)
 	fs = fs.DurableClone()
-	for _, name := range []string{namePurged, nameProgress} { // Each brings the other back.
+	for _, name := range []string{format.NamePurged, format.NameProgress} { // Each brings the other back.
 		must(t, fs.Remove(l.files.path(name)))
 		l = openLog(t, fs, compactConfig(), state, Boot)
 	}

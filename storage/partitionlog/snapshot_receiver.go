@@ -3,6 +3,7 @@ package partitionlog
 import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // restore is the receiver's state of a snapshot transfer in progress. It checks the chunks, and changes
@@ -20,7 +21,7 @@ type restore struct {
 // logEnd describes the end of a log, which the next batch has to continue.
 type logEnd struct {
 	offset protocol.Offset
-	epochs epochs
+	epochs format.Epochs
 	empty  bool
 }
 
@@ -60,9 +61,9 @@ func (r *restore) missing(body []byte, end logEnd) ([]batch.Batch, error) {
 			fillFrom(b, end.offset)
 			h.BaseOffset = end.offset
 		}
-		if h.BaseOffset < end.offset && !end.isInside(b) || h.LeaderEpoch < end.epochs.latest() {
+		if h.BaseOffset < end.offset && !end.isInside(b) || h.LeaderEpoch < end.epochs.Latest() {
 			return nil, snapshotError("offsets %d to %d of epoch %d do not continue a log that ends at %d in epoch %d",
-				h.BaseOffset, h.LastOffset, h.LeaderEpoch, end.offset, end.epochs.latest())
+				h.BaseOffset, h.LastOffset, h.LeaderEpoch, end.offset, end.epochs.Latest())
 		}
 		missing = append(missing, b)
 	}

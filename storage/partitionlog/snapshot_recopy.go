@@ -7,6 +7,7 @@ import (
 	"path"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -23,7 +24,7 @@ type Recopy struct {
 	fs      vfs.FS
 	dir     string
 	config  Config
-	number  futureID
+	number  format.FutureID
 	damaged *Log // nil if it cannot be opened
 	log     *Log // nil until the first header
 
@@ -35,15 +36,15 @@ type Recopy struct {
 
 // NewRecopy returns a Recopy for a log that Open cannot open with the same arguments.
 func NewRecopy(fs vfs.FS, dir string, c Config, from State) (*Recopy, error) {
-	s, err := decodeState(from)
-	return &Recopy{fs: fs, dir: dir, config: c, number: s.future.other()}, err
+	s, err := format.DecodeState(from)
+	return &Recopy{fs: fs, dir: dir, config: c, number: s.Future.Other()}, err
 }
 
 // NewShardCopy returns a Recopy of a log that is in another place than dir, to which it is to move. Finish
 // may be called after each transfer; only its last State is valid.
 func NewShardCopy(fs vfs.FS, dir string, c Config) *Recopy {
 	c.shared = nil // Its progress is not that of a repair.
-	return &Recopy{fs: fs, dir: dir, config: c, number: noFuture.other()}
+	return &Recopy{fs: fs, dir: dir, config: c, number: format.NoFuture.Other()}
 }
 
 // BeginRecopy returns a Recopy for an open log. No State of Restored may be on its way to the WAL.
@@ -53,7 +54,7 @@ func BeginRecopy(l *Log) *Recopy {
 	l.futureLog.abort()
 	l.futureLog.whole = 0
 	return &Recopy{
-		fs: l.files.fs, dir: l.files.dir, config: l.config, number: l.futureLog.opened.other(), damaged: l,
+		fs: l.files.fs, dir: l.files.dir, config: l.config, number: l.futureLog.opened.Other(), damaged: l,
 	}
 }
 
@@ -90,7 +91,7 @@ func (r *Recopy) have() have {
 }
 
 func encodeCompacted(offset protocol.Offset) []byte {
-	return withChecksum(binary.AppendUvarint(newChunk(chunkCompacted, binary.MaxVarintLen64), uint64(offset)))
+	return format.WithChecksum(binary.AppendUvarint(newChunk(chunkCompacted, binary.MaxVarintLen64), uint64(offset)))
 }
 
 // Restore is like Log.Restore. After any error a new transfer may follow.
@@ -116,8 +117,8 @@ func (r *Recopy) restore(chunk []byte, first bool) error {
 	case err != nil:
 		return err
 	case kind == chunkCompacted:
-		d := newDecoder(body)
-		if r.sender = d.offset(); !d.Done() {
+		d := format.NewDecoder(body)
+		if r.sender = d.Offset(); !d.Done() {
 			return snapshotError("a compacted offset of %d bytes", len(body))
 		}
 		return nil
@@ -143,7 +144,7 @@ func (r *Recopy) begin(kind byte, body []byte) error {
 	}
 	r.Close()
 	r.compacted = beyondAll
-	r.log, err = openFuture(r.fs, r.number.dir(r.dir), r.config)
+	r.log, err = openFuture(r.fs, r.number.Dir(r.dir), r.config)
 	return err
 }
 
@@ -176,12 +177,12 @@ func (r *Recopy) Finish(limit int) (State, error) {
 	if err != nil {
 		return nil, r.checked(err)
 	}
-	s, err := decodeState(copied)
+	s, err := format.DecodeState(copied)
 	if err != nil {
 		return nil, err
 	}
-	s.future = r.number
-	return s.encode(), r.keepForeign()
+	s.Future = r.number
+	return s.Encode(), r.keepForeign()
 }
 
 // takeRest runs a transfer from the damaged log.
@@ -236,5 +237,5 @@ func (r *Recopy) Close() {
 // Discard deletes the copy. It must not be called once Finish has returned a State.
 func (r *Recopy) Discard() error {
 	r.Close()
-	return removeIfPresent(r.fs, r.number.dir(r.dir))
+	return removeIfPresent(r.fs, r.number.Dir(r.dir))
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -61,8 +62,8 @@ func TestRecopyContinuesPastAPurgeOnlyIfItMissesNoDeletion(t *testing.T) {
 				age(t, senders[i])
 			}
 		}
-		fs, empty := newMem(t), emptyState()
-		r, err := NewRecopy(fs, senders[0].files.dir, compactConfig(), empty.encode())
+		fs, empty := newMem(t), format.EmptyState()
+		r, err := NewRecopy(fs, senders[0].files.dir, compactConfig(), empty.Encode())
 		must(t, err)
 		recopyFrom(t, r, senders[0], 3)
 		recopyFrom(t, r, senders[1], 2)

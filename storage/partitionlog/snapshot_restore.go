@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // This file is the receiving side of a snapshot transfer. What Restore does depends on where the receiver's
@@ -129,8 +130,8 @@ func (l *Log) checkHeader(kind byte, body []byte) (header, error) {
 	switch {
 	case err != nil:
 	case h.topicID != l.config.TopicID:
-		err = snapshotError("it is of topic %s", topicIDEncoding.EncodeToString(h.topicID[:]))
-	case !l.epochs.agrees(h.epochs, max(l.start, h.start), min(l.end, h.end)):
+		err = snapshotError("it is of topic %s", format.TopicIDEncoding.EncodeToString(h.topicID[:]))
+	case !l.epochs.Agrees(h.epochs, max(l.start, h.start), min(l.end, h.end)):
 		err = snapshotError("its leader-epoch history %v is not that of this log, %v", h.epochs, l.epochs)
 	}
 	return h, err
@@ -144,14 +145,14 @@ func (l *Log) reset(base protocol.Offset, epoch protocol.LeaderEpoch) error {
 	l.start, l.end = base, base
 	l.epochs, l.producers.open = nil, nil
 	if epoch != protocol.NoLeaderEpoch {
-		l.epochs = epochs{{epoch, base}}
+		l.epochs = format.Epochs{{Epoch: epoch, Start: base}}
 	}
 	l.publish()
 	return nil
 }
 
 func (l *Log) logEnd() logEnd {
-	return logEnd{l.end, l.epochs, l.local.active.size == 0 && l.start == l.end && len(l.local.segments) == 1}
+	return logEnd{l.end, l.epochs, l.local.active.Size == 0 && l.start == l.end && len(l.local.segments) == 1}
 }
 
 // beginWith moves the start of an empty log back to the base offset of b, until b is appended. See
@@ -260,7 +261,7 @@ func (l *Log) repeat(b batch.Batch) {
 	base, next := b.BaseOffset(), b.NextOffset()
 	epoch := b.LeaderEpoch()
 	if next > l.start {
-		epoch = l.epochs.at(max(base, l.start))
+		epoch = l.epochs.At(max(base, l.start))
 	}
 	if next > l.end || epoch != b.LeaderEpoch() || base > l.producers.end {
 		panic(fmt.Sprintf("BUG: got offsets %d to %d of epoch %d again, want what is in a log from %d to %d "+

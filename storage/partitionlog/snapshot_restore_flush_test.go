@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -27,7 +28,7 @@ func TestLateFlushBringsNoFilesBack(t *testing.T) {
 	names, err := fs.List(testDir)
 	must(t, err)
 	for _, name := range names {
-		if offset, suffix, ok := parseName(name); ok && suffix != suffixSnapshot && offset < 39 {
+		if offset, suffix, ok := format.ParseName(name); ok && suffix != format.SuffixSnapshot && offset < 39 {
 			t.Errorf("%s came back", name)
 		}
 	}
@@ -41,7 +42,7 @@ func TestConcurrentFlushesTakeTurns(t *testing.T) {
 	var writing atomic.Bool
 	var clashes atomic.Int32
 	fs := vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
-		if !strings.Contains(op.Name, nameManifest) {
+		if !strings.Contains(op.Name, format.NameManifest) {
 			return nil // only flushes write that
 		}
 		switch op.Kind {
@@ -101,7 +102,7 @@ func TestRestoreSyncsAsItGoes(t *testing.T) {
 		switch {
 		case op.Kind == vfs.OpWrite:
 			most.Store(max(most.Load(), unsynced.Add(int64(op.Length))))
-		case op.Kind == vfs.OpSync && strings.HasSuffix(op.Name, suffixLog):
+		case op.Kind == vfs.OpSync && strings.HasSuffix(op.Name, format.SuffixLog):
 			unsynced.Store(0)
 		}
 		return nil

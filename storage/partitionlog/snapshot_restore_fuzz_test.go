@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 func FuzzSnapshotChunks(f *testing.F) {
 	h := header{topicID: testTopic, start: 5, from: 3, end: 90, producersEnd: 80}
-	h.epochs = epochs{{1, 5}, {4, 60}}
+	h.epochs = format.Epochs{{Epoch: 1, Start: 5}, {Epoch: 4, Start: 60}}
 	data := h.encode()
 	f.Add(data[:len(data)-4])
 	h.purged, h.full = 60, true

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -556,10 +557,10 @@ func (r *replica) compareFiles() error {
 	}
 	var want []string
 	for _, s := range r.log.local.segments {
-		want = append(want, fileName(s.base, suffixLog))
+		want = append(want, format.FileName(s.base, format.SuffixLog))
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, suffixLog) && !slices.Contains(want, name) {
+		if strings.HasSuffix(name, format.SuffixLog) && !slices.Contains(want, name) {
 			return fmt.Errorf("got file %s, want none but %v", name, want)
 		}
 	}

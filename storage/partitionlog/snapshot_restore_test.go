@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -244,7 +245,7 @@ func TestRebuiltLogThatBeginsAnewLeavesNothingBehind(t *testing.T) {
 	names, err := fs.List(testDir)
 	must(t, err)
 	for _, name := range names {
-		if offset, suffix, _ := parseName(name); suffix == suffixLog && offset < l.local.segments[0].base {
+		if offset, suffix, _ := format.ParseName(name); suffix == format.SuffixLog && offset < l.local.segments[0].base {
 			t.Errorf("%s is still there, the log begins at %d", name, l.local.segments[0].base)
 		}
 	}
@@ -275,7 +276,7 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 	headers := map[string]func(h *header){
 		"of another topic":           func(h *header) { h.topicID[0]++ },
 		"after a gap":                func(h *header) { h.start, h.from = 3, 50; h.epochs[0].Start = 0 },
-		"of another history":         func(h *header) { h.epochs = epochs{{0, h.start}, {9, h.start + 5}} },
+		"of another history":         func(h *header) { h.epochs = format.Epochs{{Epoch: 0, Start: h.start}, {Epoch: 9, Start: h.start + 5}} },
 		"start after end":            func(h *header) { h.start = h.end + 1 },
 		"producers beyond the end":   func(h *header) { h.producersEnd = h.end + 1 },
 		"no epoch at its start":      func(h *header) { h.epochs = nil },
@@ -295,7 +296,7 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		spoil(&h)
 		unusable(t, name, l, h.encode(), true)
 	}
-	of := func(b batch.Batch) []byte { return withChecksum(append(newChunk(chunkBatches, len(b)), b...)) }
+	of := func(b batch.Batch) []byte { return format.WithChecksum(append(newChunk(chunkBatches, len(b)), b...)) }
 	first := func() batch.Batch {
 		_, body, err := openChunk(all[1])
 		must(t, err)
@@ -308,8 +309,8 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		"with half a batch":      of(first()[:70]),
 		"producers too early":    all[len(all)-1],
 		"a header in the middle": all[0],
-		"of an unknown kind":     withChecksum(newChunk(9, 0)),
-		"of a newer version":     withChecksum([]byte{2, chunkBatches}),
+		"of an unknown kind":     format.WithChecksum(newChunk(9, 0)),
+		"of a newer version":     format.WithChecksum([]byte{2, chunkBatches}),
 		"cut off":                all[1][:5],
 	}
 	for name, chunk := range bodies {

@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // Have returns the request for a snapshot transfer, which another replica passes to OpenSnapshot. It holds
@@ -25,7 +26,7 @@ func (l *Log) Have() []byte {
 func (l *Log) have() have {
 	h := have{topicID: l.config.TopicID, end: l.end, epoch: protocol.NoLeaderEpoch}
 	if l.end > l.start {
-		h.epoch = l.epochs.at(l.end - 1)
+		h.epoch = l.epochs.At(l.end - 1)
 	}
 	return h
 }
@@ -64,7 +65,7 @@ func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 		s.header.end--
 	}
 	if h.recopy {
-		s.preface = encodeCompacted(l.files.reached().compacted)
+		s.preface = encodeCompacted(l.files.reached().Compacted)
 	}
 	if s.header.full = h.end > l.start && max(h.end, h.compacted) < s.header.purged; !s.header.full {
 		s.next = min(max(h.end, l.start), l.end)
@@ -108,12 +109,12 @@ func (s *SnapshotSource) missed(from protocol.Offset) bool {
 func (s *SnapshotSource) checkReceiver(h have) error {
 	if h.topicID != s.header.topicID {
 		return fmt.Errorf("the replica holds topic %s, not %s",
-			topicIDEncoding.EncodeToString(h.topicID[:]), topicIDEncoding.EncodeToString(s.header.topicID[:]))
+			format.TopicIDEncoding.EncodeToString(h.topicID[:]), format.TopicIDEncoding.EncodeToString(s.header.topicID[:]))
 	}
 	if h.end <= s.header.start || h.end > s.header.end || h.epoch == protocol.NoLeaderEpoch {
 		return nil
 	}
-	if epoch := s.header.epochs.at(h.end - 1); epoch != h.epoch {
+	if epoch := s.header.epochs.At(h.end - 1); epoch != h.epoch {
 		return fmt.Errorf("the logs diverge: offset %d has epoch %d there and %d here", h.end-1, h.epoch, epoch)
 	}
 	return nil
@@ -210,7 +211,7 @@ func (s *SnapshotSource) batches() ([]byte, error) {
 	if whole == 0 {
 		return nil, r.Segment.corrupt(r.Position, "no batch header")
 	}
-	return withChecksum(chunk[:len(chunk)+whole]), nil
+	return format.WithChecksum(chunk[:len(chunk)+whole]), nil
 }
 
 // fillFrom shortens a filler at the beginning of data so that it starts at from. One filler of the sender may
@@ -229,8 +230,8 @@ func fillFrom(data []byte, from protocol.Offset) {
 // producersChunk returns the next part of the producer table.
 func (s *SnapshotSource) producersChunk() []byte {
 	n := min(len(s.table), s.limit-chunkOverhead-1)
-	chunk := append(newChunk(chunkProducers, 1+n), flag(n == len(s.table)))
+	chunk := append(newChunk(chunkProducers, 1+n), format.Flag(n == len(s.table)))
 	chunk = append(chunk, s.table[:n]...)
 	s.table = s.table[n:]
-	return withChecksum(chunk)
+	return format.WithChecksum(chunk)
 }

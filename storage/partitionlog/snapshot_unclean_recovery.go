@@ -25,11 +25,11 @@ func (l *Log) Contradicts(b batch.Batch) bool {
 	base, next, epoch := b.BaseOffset(), b.NextOffset(), b.LeaderEpoch()
 	switch {
 	case base >= l.end:
-		return base > l.end || epoch < l.epochs.latest()
+		return base > l.end || epoch < l.epochs.Latest()
 	case next <= l.start:
 		return false
 	}
-	return next > l.end || l.epochs.at(max(base, l.start)) != epoch
+	return next > l.end || l.epochs.At(max(base, l.start)) != epoch
 }
 
 // followBytes is how much FollowProducers reads at once, except for a larger batch.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -59,6 +60,6 @@ func TestAFlushLeavesTheNextTopicOfTheNameAlone(t *testing.T) {
 
 // isSmall reports whether a name is that of a file that a flush writes whole.
 func isSmall(name string) bool {
-	return strings.HasSuffix(name, suffixTemp) || strings.HasSuffix(name, suffixSnapshot) ||
-		strings.HasSuffix(name, nameMetadata)
+	return strings.HasSuffix(name, format.SuffixTemp) || strings.HasSuffix(name, format.SuffixSnapshot) ||
+		strings.HasSuffix(name, format.NameMetadata)
 }

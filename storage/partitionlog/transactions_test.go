@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -27,7 +28,7 @@ func transactionsOf(batches []batch.Batch) outcome {
 		id := b.ProducerID()
 		if b.IsControl() {
 			for _, offset := range written[id] {
-				o.aborted[offset] = markerOf(b) == markerAbort
+				o.aborted[offset] = format.MarkerOf(b) == format.MarkerAbort
 			}
 			delete(written, id)
 			delete(o.open, id)
@@ -118,7 +119,7 @@ func leaveOutAborted(
 		}
 		switch {
 		case b.IsControl():
-			if markerOf(b) == markerAbort {
+			if format.MarkerOf(b) == format.MarkerAbort {
 				delete(open, b.ProducerID())
 			}
 			continue

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // A log whose history has forked from that of another cluster can give up its end. An open Log never does:
@@ -83,7 +84,7 @@ func Truncated(l *Log, t Truncation) (State, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := decodeState(flushed)
+	s, err := format.DecodeState(flushed)
 	if err != nil {
 		return nil, err
 	}
@@ -91,26 +92,26 @@ func Truncated(l *Log, t Truncation) (State, error) {
 	if err := v.cutSegments(&s, min(t.End, v.end)); err != nil {
 		return nil, err
 	}
-	table, err := v.producersOfOpen(t.Open, s.end)
+	table, err := v.producersOfOpen(t.Open, s.End)
 	if err != nil {
 		return nil, err
 	}
-	s.producersEnd, s.open, s.snapshotOffset = s.end, nil, noOffset
-	s.shared.producers = encodeInlineProducers(table)
-	s.shared.topicID, s.shared.name = l.config.TopicID, path.Base(l.files.dir) // A sorted log stores neither.
-	if err := v.cutRemote(l.files, &s, min(t.stable(), s.end)); err != nil {
+	s.ProducersEnd, s.Open, s.SnapshotOffset = s.End, nil, noOffset
+	s.Shared.Producers = encodeInlineProducers(table)
+	s.Shared.TopicID, s.Shared.Name = l.config.TopicID, path.Base(l.files.dir) // A sorted log stores neither.
+	if err := v.cutRemote(l.files, &s, min(t.stable(), s.End)); err != nil {
 		return nil, err
 	}
-	return s.encode(), l.files.cutProgress(&s)
+	return s.Encode(), l.files.cutProgress(&s)
 }
 
 // cutSegments makes the segment with the last remaining record the active one of a state.
-func (v *View) cutSegments(s *state, end protocol.Offset) error {
+func (v *View) cutSegments(s *format.State, end protocol.Offset) error {
 	if end <= v.start {
-		s.start, s.end, s.first, s.active, s.epochs = end, end, end, newIndexBuilder(end), nil
-		s.shared.ranges, s.shared.closed, s.shared.erased = nil, nil, false
-		if epoch := v.history().at(end - 1); epoch != protocol.NoLeaderEpoch {
-			s.epochs = epochs{{epoch, end}}
+		s.Start, s.End, s.First, s.Active, s.Epochs = end, end, end, format.NewIndexBuilder(end), nil
+		s.Shared.Ranges, s.Shared.Closed, s.Shared.Erased = nil, nil, false
+		if epoch := v.history().At(end - 1); epoch != protocol.NoLeaderEpoch {
+			s.Epochs = format.Epochs{{Epoch: epoch, Start: end}}
 		}
 		return nil
 	}
@@ -122,46 +123,46 @@ func (v *View) cutSegments(s *state, end protocol.Offset) error {
 	if next < end { // Only whole batches stay.
 		return v.cutSegments(s, next)
 	}
-	s.end, s.active = end, active
-	s.epochs = slices.DeleteFunc(s.epochs, func(e epochStart) bool { return e.Start >= end })
-	s.shared.closed = slices.DeleteFunc(s.shared.closed, func(e manifestEntry) bool { return e.base >= sp.base })
-	s.shared.ranges = slices.DeleteFunc(s.shared.ranges, func(r sharedRange) bool { return r.base >= end })
-	if n := len(s.shared.ranges) - 1; n >= 0 && s.shared.ranges[n].next > end {
-		s.shared.ranges[n].next, s.shared.ranges[n].to = end, active.size
+	s.End, s.Active = end, active
+	s.Epochs = slices.DeleteFunc(s.Epochs, func(e format.EpochStart) bool { return e.Start >= end })
+	s.Shared.Closed = slices.DeleteFunc(s.Shared.Closed, func(e format.ManifestEntry) bool { return e.Base >= sp.base })
+	s.Shared.Ranges = slices.DeleteFunc(s.Shared.Ranges, func(r format.SharedRange) bool { return r.Base >= end })
+	if n := len(s.Shared.Ranges) - 1; n >= 0 && s.Shared.Ranges[n].Next > end {
+		s.Shared.Ranges[n].Next, s.Shared.Ranges[n].To = end, active.Size
 	}
 	return nil
 }
 
 // indexBelow describes the batches of a segment that end at or before an offset, and returns where they end.
 // It reads only those after the last entry of the offset index.
-func (sp *span) indexBelow(end protocol.Offset) (b indexBuilder, next protocol.Offset, err error) {
+func (sp *span) indexBelow(end protocol.Offset) (b format.IndexBuilder, next protocol.Offset, err error) {
 	x, err := sp.indexes()
 	if err != nil {
 		return b, 0, err
 	}
-	b, next = newIndexBuilder(sp.base), sp.base
-	entry := x.offsets.below(int32(min(end-sp.base, math.MaxInt32)))
-	b.offsets, b.size = slices.Clone(x.offsets[:(entry+1)*offsetEntrySize]), x.offsets.reach(int32(entry+1))
-	for i := 0; entry >= 0 && i < x.times.entries() && x.times.relative(i) <= x.offsets.relative(entry); i++ {
-		b.times, b.firstTimestamp = b.times.with(x.times.timestamp(i), x.times.relative(i)), x.times.timestamp(0)
-		b.maxTimestamp, b.maxOffset = x.times.timestamp(i), sp.base+protocol.Offset(x.times.relative(i))
+	b, next = format.NewIndexBuilder(sp.base), sp.base
+	entry := x.Offsets.Below(int32(min(end-sp.base, math.MaxInt32)))
+	b.Offsets, b.Size = slices.Clone(x.Offsets[:(entry+1)*format.OffsetEntrySize]), x.Offsets.Reach(int32(entry+1))
+	for i := 0; entry >= 0 && i < x.Times.Entries() && x.Times.Relative(i) <= x.Offsets.Relative(entry); i++ {
+		b.Times, b.FirstTimestamp = b.Times.With(x.Times.Timestamp(i), x.Times.Relative(i)), x.Times.Timestamp(0)
+		b.MaxTimestamp, b.MaxOffset = x.Times.Timestamp(i), sp.base+protocol.Offset(x.Times.Relative(i))
 	}
 	file, err := sp.acquire()
 	if err != nil {
 		return b, 0, err
 	}
 	defer file.release()
-	r := sp.scan(file.file, scanBufferSize)
-	defer r.close()
-	err = sp.walk(&r, x.offsets, entry, func(h *batch.Header, at SegmentPosition) (bool, error) {
-		if h.NextOffset() <= end && at+SegmentPosition(h.Size) > b.size {
-			b.size, next = at, h.NextOffset() // The hole of an erasure may begin before the entry.
-			b.addScanned(&r, h, int(sp.files.indexInterval.Load()))
+	r := sp.scan(file.file, format.ScanBufferSize)
+	defer r.Close()
+	err = sp.walk(&r, x.Offsets, entry, func(h *batch.Header, at SegmentPosition) (bool, error) {
+		if h.NextOffset() <= end && at+SegmentPosition(h.Size) > b.Size {
+			b.Size, next = at, h.NextOffset() // The hole of an erasure may begin before the entry.
+			addScanned(&b, &r, h, int(sp.files.indexInterval.Load()))
 		}
 		return h.NextOffset() < end, nil
 	})
-	b.aborted = x.aborted[:x.aborted.reaching(next)*abortedEntrySize]
-	b.current, b.indexes = b.mark(), indexes{}
+	b.Aborted = x.Aborted[:x.Aborted.Reaching(next)*format.AbortedEntrySize]
+	b.Current, b.Indexes = b.Mark(), format.Indexes{}
 	return b, next, err
 }
 
@@ -172,7 +173,7 @@ func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (
 	if end > v.start && end < v.end {
 		open = slices.Clone(open)
 		err := v.eachAborted(end, func() (protocol.Offset, error) { return end, nil },
-			func(e abortedEntry) { open = append(open, AbortedTransaction{e.producer, e.first}) })
+			func(e format.AbortedEntry) { open = append(open, AbortedTransaction{e.Producer, e.First}) })
 		if err != nil {
 			return nil, err
 		}
@@ -193,25 +194,25 @@ func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (
 }
 
 // cutRemote stores the next table of remote segments, without those beyond an offset.
-func (v *View) cutRemote(f *files, s *state, stable protocol.Offset) error {
+func (v *View) cutRemote(f *files, s *format.State, stable protocol.Offset) error {
 	if v.remote == nil {
 		return nil
 	}
 	t := *v.remote
 	t.number, t.segments = t.number+1, t.segments[:t.reaching(stable)]
 	if t.end = v.remoteEndBelow(stable); len(t.segments) == 0 {
-		t.start, t.end, t.epochs = s.start, s.start, nil
+		t.start, t.end, t.epochs = s.Start, s.Start, nil
 	}
-	t.adoptedEnd = min(t.adoptedEnd, s.end)
-	t.epochs = slices.DeleteFunc(slices.Clone(t.epochs), func(e epochStart) bool { return e.Start >= s.end })
-	s.remote, s.remoteStart, s.evictTo = t.number, t.start, min(s.evictTo, t.end)
-	return f.replaceDurably(remoteName(t.number), t.file())
+	t.adoptedEnd = min(t.adoptedEnd, s.End)
+	t.epochs = slices.DeleteFunc(slices.Clone(t.epochs), func(e format.EpochStart) bool { return e.Start >= s.End })
+	s.Remote, s.RemoteStart, s.EvictTo = t.number, t.start, min(s.EvictTo, t.end)
+	return f.replaceDurably(format.RemoteName(t.number), t.file())
 }
 
 // cutProgress keeps compaction from taking the records that will follow for clean ones.
-func (f *files) cutProgress(s *state) error {
-	if protocol.Offset(f.received.Load()) > s.end {
-		if err := f.writeReceived(s.end); err != nil {
+func (f *files) cutProgress(s *format.State) error {
+	if protocol.Offset(f.received.Load()) > s.End {
+		if err := f.writeReceived(s.End); err != nil {
 			return err
 		}
 	}
@@ -219,6 +220,6 @@ func (f *files) cutProgress(s *state) error {
 	if was.Mapped == 0 && f.noted == nil {
 		return nil
 	}
-	p := compactionProgress{compacted: min(was.Compacted, s.active.base), purged: min(was.Purged, s.end)}
-	return f.replaceDurably(nameProgress, p.encode())
+	p := format.CompactionProgress{Compacted: min(was.Compacted, s.Active.Base), Purged: min(was.Purged, s.End)}
+	return f.replaceDurably(format.NameProgress, p.Encode())
 }

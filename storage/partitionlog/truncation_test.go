@@ -73,7 +73,7 @@ func (r *modelReplica) truncate() error {
 		return err
 	}
 	r.count("truncated in a closed segment", t.End > before.start && t.End < before.segments[len(before.segments)-1].base)
-	r.count("truncated in a shared range", before.segments[max(0, before.find(t.End))].sharedRanges().holding(t.End) != nil)
+	r.count("truncated in a shared range", before.segments[max(0, before.find(t.End))].sharedRanges().Holding(t.End) != nil)
 	r.count("truncated with an open transaction", len(t.Open) > 0)
 	r.count("truncated below the start", t.End < before.start)
 	return r.adoptTruncated(state, t.End)

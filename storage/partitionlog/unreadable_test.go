@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // spoiled returns a batch whose records were changed before it was summed, as by a client with a fault.
 func spoiled(b batch.Batch, change func(records []byte) []byte) batch.Batch {
 	b = append(b[:batch.HeaderSize:batch.HeaderSize], change(b[batch.HeaderSize:])...)
 	binary.BigEndian.PutUint32(b[8:], uint32(len(b)-batch.Overhead))
-	binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[crcStart:], castagnoli))
+	binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[format.CrcStart:], format.Castagnoli))
 	return b
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -24,9 +25,9 @@ func (sp *span) verifyRange(
 			return from, err
 		}
 	}
-	r := sp.scan(file, scanBufferSize)
-	defer r.close()
-	r.ahead = to
+	r := sp.scan(file, format.ScanBufferSize)
+	defer r.Close()
+	r.Ahead = to
 	for good = from; good < to; {
 		h, err := sp.header(&r, good, want)
 		if err == nil && good+int64(h.Size) > to && h.Size >= sharedlog.SendBytes {
@@ -37,7 +38,7 @@ func (sp *span) verifyRange(
 		}
 		if err != nil {
 			_, err = sp.skipDamage(&r, good, want, err)
-			return good, cmp.Or(err, r.unreadable)
+			return good, cmp.Or(err, r.Unreadable)
 		}
 		good, want = good+int64(h.Size), h.NextOffset()
 	}
@@ -47,26 +48,26 @@ func (sp *span) verifyRange(
 // verified returns the header of the batch at a position, which must have the base offset want. If the batch
 // is damaged, it reports that, sets r.unreadable and returns a substitute that reaches to the next intact
 // one.
-func (sp *span) verified(r *scanner, at SegmentPosition, want protocol.Offset) (batch.Header, error) {
+func (sp *span) verified(r *format.Scanner, at SegmentPosition, want protocol.Offset) (batch.Header, error) {
 	h, err := sp.header(r, at, want)
 	if err == nil {
 		err = sp.verifyCRC(r, at, &h)
 	}
-	if err != nil && !r.headersOnly {
+	if err != nil && !r.HeadersOnly {
 		return sp.skipDamage(r, at, want, err)
 	}
 	return h, err
 }
 
 // verifyCRC checks the batch whose header r has just returned. The shared log has checked its own.
-func (sp *span) verifyCRC(r *scanner, at SegmentPosition, h *batch.Header) error {
-	if shared, _ := sp.sharedRanges().part(at, at+1); shared != nil || r.unreadable != nil || r.headersOnly {
+func (sp *span) verifyCRC(r *format.Scanner, at SegmentPosition, h *batch.Header) error {
+	if shared, _ := sp.sharedRanges().Part(at, at+1); shared != nil || r.Unreadable != nil || r.HeadersOnly {
 		return nil
 	}
 	if sp.inHole(at) {
 		return nil
 	}
-	got, err := r.crc(at, h.Size)
+	got, err := r.CRC(at, h.Size)
 	if err != nil {
 		return sp.damaged(at, err)
 	}
@@ -80,16 +81,16 @@ func (sp *span) verifyCRC(r *scanner, at SegmentPosition, h *batch.Header) error
 // returns err.
 func (sp *span) examine(file vfs.File, position SegmentPosition, err error) error {
 	x, _ := sp.searchIndexes() // Without an index, the walk begins with the segment.
-	r := sp.scan(file, scanBufferSize)
-	defer r.close()
-	_ = sp.walk(&r, x.offsets, x.offsets.floorPosition(position),
+	r := sp.scan(file, format.ScanBufferSize)
+	defer r.Close()
+	_ = sp.walk(&r, x.Offsets, x.Offsets.FloorPosition(position),
 		func(h *batch.Header, at SegmentPosition) (bool, error) { return at+int64(h.Size) <= position, nil })
 	return err
 }
 
 // rebuild reads the whole segment as the view shows it, verifies it and returns the indexes that
 // Kafka's rules give.
-func (sp *span) rebuild(interval int) (indexBuilder, error) {
+func (sp *span) rebuild(interval int) (format.IndexBuilder, error) {
 	b, mayAbort, err := sp.scanIndexes(interval)
 	if err != nil || !mayAbort {
 		return b, err
@@ -98,40 +99,40 @@ func (sp *span) rebuild(interval int) (indexBuilder, error) {
 	if !known {
 		aborted, err = sp.scanAborted()
 	}
-	for i := range aborted.entries() {
-		b.addAborted(aborted.entry(i))
+	for i := range aborted.Entries() {
+		b.AddAborted(aborted.Entry(i))
 	}
 	return b, err
 }
 
 // scanIndexes is rebuild without the aborted transactions. It reports whether the segment may have any.
-func (sp *span) scanIndexes(interval int) (b indexBuilder, mayAbort bool, err error) {
-	b = newIndexBuilder(sp.base)
+func (sp *span) scanIndexes(interval int) (b format.IndexBuilder, mayAbort bool, err error) {
+	b = format.NewIndexBuilder(sp.base)
 	file, err := sp.acquire()
 	if err != nil {
 		return b, false, err
 	}
 	defer file.release()
-	r := sp.scan(file.file, scanBufferSize)
-	defer r.close()
+	r := sp.scan(file.file, format.ScanBufferSize)
+	defer r.Close()
 	want, ends, skipped := sp.base, false, false
-	for b.size < sp.size {
-		h, err := sp.verified(&r, b.size, want)
+	for b.Size < sp.size {
+		h, err := sp.verified(&r, b.Size, want)
 		if err != nil {
 			return b, false, err
 		}
 		want = h.NextOffset()
-		b.addScanned(&r, &h, interval)
-		ends, skipped = ends || h.IsControl(), skipped || r.unreadable != nil
+		addScanned(&b, &r, &h, interval)
+		ends, skipped = ends || h.IsControl(), skipped || r.Unreadable != nil
 	}
 	if want != sp.end {
 		return b, false, sp.endsEarly(want)
 	}
 	if !sp.active {
-		b.maybeAddTime()
+		b.MaybeAddTime()
 	}
-	if info := sp.recorded(); skipped && !sp.active && info.known {
-		b.maxTimestamp, b.maxOffset = info.maxTimestamp, info.maxOffset
+	if info := sp.recorded(); skipped && !sp.active && info.Known {
+		b.MaxTimestamp, b.MaxOffset = info.MaxTimestamp, info.MaxOffset
 	}
 	return b, ends || skipped, nil // A skipped batch may be a marker.
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
 // View is the readable part of a log at one moment. It is immutable and any goroutine may use it for as long
@@ -14,10 +15,10 @@ type View struct {
 	segments   []*Segment // ascending, never empty; the last one is the active segment
 	retired    *Segment   // the oldest one whose files wait for a checkpoint, or nil
 	start, end protocol.Offset
-	open       openTransactions
+	open       format.OpenTransactions
 	producers  int
 	sealed     int64 // bytes of all segments but the active one
-	epochs     epochs
+	epochs     format.Epochs
 	active     activeView
 	eviction   eviction
 	remote     *remoteTable          // start is that of the local part
@@ -29,14 +30,14 @@ type activeView struct {
 	size         SegmentPosition
 	maxTimestamp int64
 	maxOffset    protocol.Offset
-	mark         indexMark
-	index        indexes // empty while mark is not: load it
-	behind       bool    // the index files are, and index is not loaded
+	mark         format.IndexMark
+	index        format.Indexes // empty while mark is not: load it
+	behind       bool           // the index files are, and index is not loaded
 	tail         tail
 }
 
 // whole reports whether the view has the index in memory.
-func (a *activeView) whole() bool { return !a.behind && a.index.covers(a.mark) }
+func (a *activeView) whole() bool { return !a.behind && a.index.Covers(a.mark) }
 
 // newer returns the view with which to retry after errReplaced, or nil if there is none. A segment swap
 // publishes its view before readers can see errReplaced, so the current view has the new segment.
@@ -64,12 +65,12 @@ func (v *View) End() protocol.Offset { return v.end }
 
 // LastStable returns the offset before which no transaction is open: the first record of the oldest open one,
 // else the end.
-func (v *View) LastStable() protocol.Offset { return v.open.stable(v.start, v.end) }
+func (v *View) LastStable() protocol.Offset { return v.open.Stable(v.start, v.end) }
 
 // EachOpen calls fn for the transactions that have no marker below End, the oldest first.
 func (v *View) EachOpen(fn func(producer int64, first protocol.Offset)) {
 	for _, transaction := range v.open {
-		fn(transaction.producer, transaction.first)
+		fn(transaction.Producer, transaction.First)
 	}
 }
 
@@ -83,24 +84,24 @@ func (v *View) Size() int64 { return v.sealed + v.active.size }
 func (v *View) Segments() int { return len(v.segments) }
 
 // LatestEpoch returns the leader epoch of the last record, NoLeaderEpoch while there was none.
-func (v *View) LatestEpoch() protocol.LeaderEpoch { return v.epochs.latest() }
+func (v *View) LatestEpoch() protocol.LeaderEpoch { return v.epochs.Latest() }
 
 // EpochAt returns the leader epoch in which the record at offset was written, NoLeaderEpoch if that is not
 // known.
 func (v *View) EpochAt(offset protocol.Offset) protocol.LeaderEpoch {
 	if v.cold(offset) {
-		return v.remote.epochs.at(offset)
+		return v.remote.epochs.At(offset)
 	}
-	return v.epochs.at(offset)
+	return v.epochs.At(offset)
 }
 
 // EpochEnd answers OffsetsForLeaderEpoch: the largest epoch that is not above the asked one and the offset
 // at which it ends; NoLeaderEpoch and NoOffset if the epoch is not known here (KIP-101, KIP-279).
 func (v *View) EpochEnd(epoch protocol.LeaderEpoch) (protocol.LeaderEpoch, protocol.Offset) {
 	if len(v.epochs) > 0 && epoch < v.epochs[0].Epoch {
-		return v.history().end(epoch, v.end)
+		return v.history().End(epoch, v.end)
 	}
-	return v.epochs.end(epoch, v.end)
+	return v.epochs.End(epoch, v.end)
 }
 
 // StartAbove returns the offset of the first record whose leader epoch is above the given one, or the end of
@@ -129,7 +130,7 @@ func (v *View) span(i int) span {
 	if i == len(v.segments)-1 {
 		return span{Segment: s, view: v, size: v.active.size, end: v.end, active: true}
 	}
-	return span{Segment: s, view: v, size: s.info.Load().size, end: v.segments[i+1].base}
+	return span{Segment: s, view: v, size: s.info.Load().Size, end: v.segments[i+1].base}
 }
 
 // find returns the number of the segment that holds offset, which lies between start and end.
@@ -158,7 +159,7 @@ func (v *View) Available(from protocol.Offset) int {
 	}
 	bytes := v.active.size
 	for j := len(v.segments) - 2; j > i; j-- {
-		bytes += v.segments[j].info.Load().size
+		bytes += v.segments[j].info.Load().Size
 	}
 	sp := v.span(i)
 	return int(bytes + max(1, share(sp.size, sp.end-from, sp.end-sp.base)))
@@ -175,8 +176,8 @@ func (v *View) activePosition(from protocol.Offset) SegmentPosition {
 	if !v.active.whole() {
 		return v.active.size - max(1, share(v.active.size, v.end-from, v.end-base))
 	}
-	if i := v.active.index.offsets.floor(relative); i >= 0 {
-		return v.active.index.offsets.position(i)
+	if i := v.active.index.Offsets.Floor(relative); i >= 0 {
+		return v.active.index.Offsets.Position(i)
 	}
 	return 0
 }

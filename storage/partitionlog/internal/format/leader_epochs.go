@@ -1,4 +1,4 @@
-package partitionlog
+package format
 
 import (
 	"bytes"
@@ -10,47 +10,47 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// epochStart says that the records from Start on were written in Epoch, until the next entry's Start.
-type epochStart struct {
+// EpochStart says that the records from Start on were written in Epoch, until the next entry's Start.
+type EpochStart struct {
 	Epoch protocol.LeaderEpoch
 	Start protocol.Offset
 }
 
-// epochs is the leader-epoch history of a log (KIP-101), ascending in both columns. A value is immutable:
+// Epochs is the leader-epoch history of a log (KIP-101), ascending in both columns. A value is immutable:
 // every change returns a new one, so views share it.
-type epochs []epochStart
+type Epochs []EpochStart
 
-// latest returns the newest epoch, NoLeaderEpoch for an empty history.
-func (e epochs) latest() protocol.LeaderEpoch {
+// Latest returns the newest epoch, NoLeaderEpoch for an empty history.
+func (e Epochs) Latest() protocol.LeaderEpoch {
 	if len(e) == 0 {
 		return protocol.NoLeaderEpoch
 	}
 	return e[len(e)-1].Epoch
 }
 
-// with returns the history in which epoch, which is above all others, starts at start. An epoch without
+// With returns the history in which epoch, which is above all others, starts at start. An epoch without
 // records, which is left when the log start has been moved to the end, makes space.
-func (e epochs) with(epoch protocol.LeaderEpoch, start protocol.Offset) epochs {
+func (e Epochs) With(epoch protocol.LeaderEpoch, start protocol.Offset) Epochs {
 	n := len(e)
 	for n > 0 && e[n-1].Start >= start {
 		n--
 	}
-	return append(e[:n:n], epochStart{epoch, start})
+	return append(e[:n:n], EpochStart{epoch, start})
 }
 
-// from returns the history when the log starts at start: the epoch of start then begins there.
-func (e epochs) from(start protocol.Offset) epochs {
+// From returns the history when the log starts at start: the epoch of start then begins there.
+func (e Epochs) From(start protocol.Offset) Epochs {
 	first := sort.Search(len(e), func(i int) bool { return e[i].Start > start }) - 1
 	if first < 0 || (first == 0 && e[0].Start == start) {
 		return e
 	}
-	rest := append(epochs(nil), e[first:]...)
+	rest := append(Epochs(nil), e[first:]...)
 	rest[0].Start = start
 	return rest
 }
 
-// at returns the epoch of the record at offset, NoLeaderEpoch if the history does not reach back that far.
-func (e epochs) at(offset protocol.Offset) protocol.LeaderEpoch {
+// At returns the epoch of the record at offset, NoLeaderEpoch if the history does not reach back that far.
+func (e Epochs) At(offset protocol.Offset) protocol.LeaderEpoch {
 	i := sort.Search(len(e), func(i int) bool { return e[i].Start > offset }) - 1
 	if i < 0 {
 		return protocol.NoLeaderEpoch
@@ -58,7 +58,7 @@ func (e epochs) at(offset protocol.Offset) protocol.LeaderEpoch {
 	return e[i].Epoch
 }
 
-// end answers OffsetsForLeaderEpoch (KIP-101, KIP-279) for a log that ends at logEnd:
+// End answers OffsetsForLeaderEpoch (KIP-101, KIP-279) for a log that ends at logEnd:
 //
 //	asked for                   answer
 //	none, or above the latest   none
@@ -70,13 +70,13 @@ func (e epochs) at(offset protocol.Offset) protocol.LeaderEpoch {
 // asks so has read beyond it. Here epochs are the terms of Raft, which begin at 1, and a consumer that was
 // told to continue in epoch 0 would go back to the beginning. Nothing that it can have read was ever
 // truncated.
-func (e epochs) end(
+func (e Epochs) End(
 	epoch protocol.LeaderEpoch, logEnd protocol.Offset,
 ) (protocol.LeaderEpoch, protocol.Offset) {
-	if epoch == protocol.NoLeaderEpoch || epoch > e.latest() {
+	if epoch == protocol.NoLeaderEpoch || epoch > e.Latest() {
 		return protocol.NoLeaderEpoch, protocol.NoOffset
 	}
-	if epoch == e.latest() {
+	if epoch == e.Latest() {
 		return epoch, logEnd
 	}
 	above := sort.Search(len(e), func(i int) bool { return e[i].Epoch > epoch })
@@ -86,17 +86,17 @@ func (e epochs) end(
 	return e[above-1].Epoch, e[above].Start
 }
 
-// agrees reports whether two histories say the same of the offsets in [from, to).
-func (e epochs) agrees(other epochs, from, to protocol.Offset) bool {
+// Agrees reports whether two histories say the same of the offsets in [from, to).
+func (e Epochs) Agrees(other Epochs, from, to protocol.Offset) bool {
 	if from >= to {
 		return true
 	}
-	if e.at(from) != other.at(from) {
+	if e.At(from) != other.At(from) {
 		return false
 	}
-	for _, history := range []epochs{e, other} {
+	for _, history := range []Epochs{e, other} {
 		for _, entry := range history {
-			if entry.Start > from && entry.Start < to && e.at(entry.Start) != other.at(entry.Start) {
+			if entry.Start > from && entry.Start < to && e.At(entry.Start) != other.At(entry.Start) {
 				return false
 			}
 		}
@@ -104,8 +104,8 @@ func (e epochs) agrees(other epochs, from, to protocol.Offset) bool {
 	return true
 }
 
-// valid reports whether e is a history that some log could have.
-func (e epochs) valid() bool {
+// Valid reports whether e is a history that some log could have.
+func (e Epochs) Valid() bool {
 	for i, entry := range e {
 		if entry.Epoch < 0 || entry.Start < 0 {
 			return false
@@ -117,12 +117,12 @@ func (e epochs) valid() bool {
 	return true
 }
 
-// maxEpochsFileBytes is the largest leader-epoch-checkpoint that is read: 400,000 elections.
-const maxEpochsFileBytes = 16 << 20
+// MaxEpochsFileBytes is the largest leader-epoch-checkpoint that is read: 400,000 elections.
+const MaxEpochsFileBytes = 16 << 20
 
-// format returns the content of Kafka's leader-epoch-checkpoint file, version 0: the version, the number of
+// File returns the content of Kafka's leader-epoch-checkpoint file, version 0: the version, the number of
 // entries, then one line "epoch offset" for each.
-func (e epochs) format() []byte {
+func (e Epochs) File() []byte {
 	text := fmt.Appendf(nil, "0\n%d\n", len(e))
 	for _, entry := range e {
 		text = fmt.Appendf(text, "%d %d\n", entry.Epoch, entry.Start)
@@ -132,8 +132,8 @@ func (e epochs) format() []byte {
 
 var errEpochsFile = errors.New("not a leader-epoch-checkpoint file of version 0")
 
-// parseEpochs reads what format writes.
-func parseEpochs(text []byte) (epochs, error) {
+// ParseEpochs reads what format writes.
+func ParseEpochs(text []byte) (Epochs, error) {
 	lines := bytes.Split(text, []byte("\n"))
 	if len(lines) < 3 || string(lines[0]) != "0" || len(lines[len(lines)-1]) != 0 {
 		return nil, errEpochsFile
@@ -143,7 +143,7 @@ func parseEpochs(text []byte) (epochs, error) {
 	if err != nil || count != len(lines)-1 {
 		return nil, errEpochsFile
 	}
-	history := make(epochs, 0, count)
+	history := make(Epochs, 0, count)
 	for _, line := range lines[1:] {
 		entry, err := parseEpochLine(line)
 		if err != nil {
@@ -151,18 +151,18 @@ func parseEpochs(text []byte) (epochs, error) {
 		}
 		history = append(history, entry)
 	}
-	if !history.valid() {
+	if !history.Valid() {
 		return nil, errEpochsFile
 	}
 	return history, nil
 }
 
-func parseEpochLine(line []byte) (epochStart, error) {
+func parseEpochLine(line []byte) (EpochStart, error) {
 	epoch, start, _ := bytes.Cut(line, []byte(" "))
 	first, epochErr := strconv.ParseInt(string(epoch), 10, 32)
 	second, startErr := strconv.ParseInt(string(start), 10, 64)
 	if epochErr != nil || startErr != nil {
-		return epochStart{}, errEpochsFile
+		return EpochStart{}, errEpochsFile
 	}
-	return epochStart{protocol.LeaderEpoch(first), protocol.Offset(second)}, nil
+	return EpochStart{protocol.LeaderEpoch(first), protocol.Offset(second)}, nil
 }

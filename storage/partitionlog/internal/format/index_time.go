@@ -1,4 +1,4 @@
-package partitionlog
+package format
 
 import (
 	"encoding/binary"
@@ -14,27 +14,27 @@ const timeEntrySize = 12
 //	8  relative offset  int32  last offset of the batch that has it, minus the segment's base offset
 //
 // An entry is added together with an entry of the offset index, and only if the largest timestamp has grown
-// since the entry before; one more is added when the segment is closed. Like offsetIndex it only grows.
+// since the entry before; one more is added when the segment is closed. Like OffsetIndex it only grows.
 type timeIndex []byte
 
-func (x timeIndex) entries() int { return len(x) / timeEntrySize }
+func (x timeIndex) Entries() int { return len(x) / timeEntrySize }
 
-func (x timeIndex) timestamp(i int) int64 {
+func (x timeIndex) Timestamp(i int) int64 {
 	return int64(binary.BigEndian.Uint64(x[i*timeEntrySize:]))
 }
 
-func (x timeIndex) relative(i int) int32 {
+func (x timeIndex) Relative(i int) int32 {
 	return int32(binary.BigEndian.Uint32(x[i*timeEntrySize+8:]))
 }
 
-func (x timeIndex) with(timestamp int64, relative int32) timeIndex {
+func (x timeIndex) With(timestamp int64, relative int32) timeIndex {
 	x = binary.BigEndian.AppendUint64(x, uint64(timestamp))
 	return binary.BigEndian.AppendUint32(x, uint32(relative))
 }
 
-// ceiling returns the number of the first entry whose timestamp is at least timestamp, or entries().
-func (x timeIndex) ceiling(timestamp int64) int {
-	return sort.Search(x.entries(), func(i int) bool { return x.timestamp(i) >= timestamp })
+// Ceiling returns the number of the first entry whose timestamp is at least timestamp, or entries().
+func (x timeIndex) Ceiling(timestamp int64) int {
+	return sort.Search(x.Entries(), func(i int) bool { return x.Timestamp(i) >= timestamp })
 }
 
 // lastTimestamp returns the timestamp of the last entry, -1 if there is none.
@@ -42,5 +42,5 @@ func (x timeIndex) lastTimestamp() int64 {
 	if len(x) == 0 {
 		return -1
 	}
-	return x.timestamp(x.entries() - 1)
+	return x.Timestamp(x.Entries() - 1)
 }

@@ -1,4 +1,4 @@
-package partitionlog
+package format
 
 import (
 	"encoding/binary"
@@ -31,29 +31,29 @@ const (
 	manifestVersionTransactions = 2
 )
 
-// maxManifestBytes is the largest manifest that is read: over a million segments.
-const maxManifestBytes = 64 << 20
+// MaxManifestBytes is the largest manifest that is read: over a million segments.
+const MaxManifestBytes = 64 << 20
 
-// manifestEntry is a closed segment.
-type manifestEntry struct {
-	base, end protocol.Offset
-	sealedInfo
+// ManifestEntry is a closed segment.
+type ManifestEntry struct {
+	Base, End protocol.Offset
+	SealedInfo
 }
 
 var errManifest = errors.New("not a segment manifest of a known version")
 
 // valid reports whether the parts of an entry agree with each other.
-func (e *manifestEntry) valid() bool {
-	if e.mark.abortedEntries == 0 && e.mark.abortedCRC != 0 {
+func (e *ManifestEntry) valid() bool {
+	if e.Mark.AbortedEntries == 0 && e.Mark.AbortedCRC != 0 {
 		return false
 	}
-	return e.end > e.base && e.maxOffset >= e.base && e.maxOffset < e.end && e.size <= maxSegmentBytes
+	return e.End > e.Base && e.MaxOffset >= e.Base && e.MaxOffset < e.End && e.Size <= MaxSegmentBytes
 }
 
-func encodeManifest(entries []manifestEntry) []byte {
+func EncodeManifest(entries []ManifestEntry) []byte {
 	version := byte(manifestVersion)
 	for i := range entries {
-		if entries[i].mark.abortedEntries > 0 {
+		if entries[i].Mark.AbortedEntries > 0 {
 			version = manifestVersionTransactions
 		}
 	}
@@ -61,24 +61,24 @@ func encodeManifest(entries []manifestEntry) []byte {
 	data = binary.AppendUvarint(data, uint64(len(entries)))
 	before := protocol.Offset(0)
 	for _, e := range entries {
-		data = appendUvarints(data, e.base-before, e.end-e.base, protocol.Offset(e.size))
-		data = binary.AppendVarint(data, e.maxTimestamp)
-		data = binary.AppendUvarint(data, uint64(e.maxOffset-e.base))
-		data = appendEntries(data, e.mark.offsetEntries, e.mark.offsetCRC)
-		data = appendEntries(data, e.mark.timeEntries, e.mark.timeCRC)
+		data = AppendUvarints(data, e.Base-before, e.End-e.Base, protocol.Offset(e.Size))
+		data = binary.AppendVarint(data, e.MaxTimestamp)
+		data = binary.AppendUvarint(data, uint64(e.MaxOffset-e.Base))
+		data = appendEntries(data, e.Mark.OffsetEntries, e.Mark.OffsetCRC)
+		data = appendEntries(data, e.Mark.TimeEntries, e.Mark.TimeCRC)
 		if version == manifestVersionTransactions {
-			data = appendEntries(data, e.mark.abortedEntries, e.mark.abortedCRC)
+			data = appendEntries(data, e.Mark.AbortedEntries, e.Mark.AbortedCRC)
 		}
-		before = e.base
+		before = e.Base
 	}
-	return withChecksum(data)
+	return WithChecksum(data)
 }
 
 // minManifestEntry is the least number of bytes of an entry.
 const minManifestEntry = 15
 
-func parseManifest(data []byte) ([]manifestEntry, error) {
-	d := checked(data, manifestVersionTransactions)
+func ParseManifest(data []byte) ([]ManifestEntry, error) {
+	d := Checked(data, manifestVersionTransactions)
 	if d.Failed() {
 		return nil, errManifest
 	}
@@ -86,25 +86,25 @@ func parseManifest(data []byte) ([]manifestEntry, error) {
 	if count > uint64(d.Len()/minManifestEntry) {
 		return nil, fmt.Errorf("%w: %d entries in %d bytes", errManifest, count, d.Len())
 	}
-	entries := make([]manifestEntry, 0, count)
+	entries := make([]ManifestEntry, 0, count)
 	end := protocol.Offset(0)
 	base := protocol.Offset(0)
 	for ; count > 0; count-- {
-		base += d.offset()
-		e := manifestEntry{base: base, end: base + d.offset()}
-		e.size = int64(d.offset())
-		e.maxTimestamp = d.Varint()
-		e.maxOffset = base + d.offset()
-		e.mark.offsetEntries, e.mark.offsetCRC = d.count(), d.uint32()
-		e.mark.timeEntries, e.mark.timeCRC = d.count(), d.uint32()
+		base += d.Offset()
+		e := ManifestEntry{Base: base, End: base + d.Offset()}
+		e.Size = int64(d.Offset())
+		e.MaxTimestamp = d.Varint()
+		e.MaxOffset = base + d.Offset()
+		e.Mark.OffsetEntries, e.Mark.OffsetCRC = d.Int32(), d.Uint32()
+		e.Mark.TimeEntries, e.Mark.TimeCRC = d.Int32(), d.Uint32()
 		if data[0] == manifestVersionTransactions {
-			e.mark.abortedEntries, e.mark.abortedCRC = d.count(), d.uint32()
+			e.Mark.AbortedEntries, e.Mark.AbortedCRC = d.Int32(), d.Uint32()
 		}
-		e.known = true
-		if d.Failed() || e.base < end || !e.valid() {
+		e.Known = true
+		if d.Failed() || e.Base < end || !e.valid() {
 			return nil, errManifest
 		}
-		end = e.end
+		end = e.End
 		entries = append(entries, e)
 	}
 	if !d.Done() {

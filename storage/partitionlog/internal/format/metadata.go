@@ -1,0 +1,35 @@
+package format
+
+import (
+	"encoding/base64"
+	"errors"
+	"strings"
+)
+
+// TopicIDEncoding is how Kafka writes a UUID: 22 letters of URL-safe base64.
+var TopicIDEncoding = base64.RawURLEncoding.Strict()
+
+var errMetadataFile = errors.New("not a partition.metadata file of version 0")
+
+// EncodeMetadata returns the content of Kafka's partition.metadata file, version 0.
+func EncodeMetadata(topicID [16]byte) []byte {
+	return []byte("version: 0\ntopic_id: " + TopicIDEncoding.EncodeToString(topicID[:]) + "\n")
+}
+
+// ParseMetadata reads what EncodeMetadata or Kafka writes.
+func ParseMetadata(text []byte) (topicID [16]byte, err error) {
+	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+	if len(lines) != 2 || lines[0] != "version: 0" {
+		return topicID, errMetadataFile
+	}
+	encoded, ok := strings.CutPrefix(lines[1], "topic_id: ")
+	if !ok || len(encoded) != TopicIDEncoding.EncodedLen(len(topicID)) {
+		return topicID, errMetadataFile
+	}
+	decoded, err := TopicIDEncoding.DecodeString(encoded)
+	if err != nil || len(decoded) != len(topicID) {
+		return topicID, errMetadataFile
+	}
+	copy(topicID[:], decoded)
+	return topicID, nil
+}

@@ -1,0 +1,104 @@
+package format
+
+import (
+	"fmt"
+	"hash/crc32"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Suffixes of the files of a segment, and the other names in a partition's directory.
+const (
+	SuffixLog      = ".log"
+	SuffixIndex    = ".index"
+	SuffixTime     = ".timeindex"
+	SuffixTxn      = ".txnindex"
+	SuffixSnapshot = ".snapshot"
+	SuffixRemote   = ".remote" // named by a number in the place of an offset
+	SuffixErased   = ".erased"
+	SuffixTemp     = ".tmp"
+	SuffixCleaned  = ".cleaned" // follows one of the above: a segment that compaction is writing
+
+	NameEpochs   = "leader-epoch-checkpoint"
+	NameMetadata = "partition.metadata"
+	NameManifest = "chronik-segments"
+	NameProgress = "chronik-compaction"
+	NamePurged   = "chronik-purged"
+	NameKeys     = "chronik-keys"
+	NameGivenUp  = "chronik-given-up"
+	NameSpool    = "chronik-repair" // only for a moment, like NameKeys
+)
+
+// SegmentSuffixes are the files that belong to one segment, the log first.
+var SegmentSuffixes = [...]string{SuffixLog, SuffixIndex, SuffixTime, SuffixTxn, SuffixErased}
+
+// CleanedSuffixes are the files that compaction writes, in the order in which they get their names.
+var CleanedSuffixes = [...]string{SuffixLog, SuffixIndex, SuffixTime, SuffixTxn}
+
+// OffsetDigits is how many digits an offset has in a file name.
+const OffsetDigits = 20
+
+// FileName returns the name of a file that is named by an offset.
+func FileName(offset protocol.Offset, suffix string) string {
+	return fmt.Sprintf("%0*d%s", OffsetDigits, int64(offset), suffix)
+}
+
+// ParseName takes a file name apart. It answers false for everything that is not named by an offset in
+// exactly the form of FileName: such a file is not ours and stays.
+func ParseName(name string) (offset protocol.Offset, suffix string, ok bool) {
+	if len(name) <= OffsetDigits {
+		return 0, "", false
+	}
+	digits, suffix := name[:OffsetDigits], name[OffsetDigits:]
+	if strings.Trim(digits, "0123456789") != "" {
+		return 0, "", false
+	}
+	value, err := strconv.ParseInt(digits, 10, 64)
+	if err != nil {
+		return 0, "", false
+	}
+	switch suffix {
+	case SuffixLog, SuffixIndex, SuffixTime, SuffixTxn, SuffixSnapshot, SuffixRemote, SuffixErased:
+		return protocol.Offset(value), suffix, true
+	}
+	return 0, "", false
+}
+
+// IsTemporary reports whether a name is that of a file that was being written when the process ended.
+func IsTemporary(name string) bool {
+	if target, ok := strings.CutSuffix(name, SuffixCleaned); ok {
+		_, suffix, ok := ParseName(target)
+		return ok && slices.Contains(CleanedSuffixes[:], suffix)
+	}
+	target, ok := strings.CutSuffix(name, SuffixTemp)
+	if !ok {
+		return false
+	}
+	if target == NameEpochs || target == NameMetadata || target == NameManifest || target == NameProgress ||
+		target == NameKeys || target == NameSpool || target == NameGivenUp || target == NamePurged {
+		return true
+	}
+	_, _, ok = ParseName(target)
+	return ok
+}
+
+func RemoteName(number uint64) string { return FileName(protocol.Offset(number), SuffixRemote) }
+
+// maxName is how long the name of a file may be, in bytes, on all file systems that matter. That of a
+// partition's directory may take all of it, so topics have 249 characters at most.
+const maxName = 255
+
+// SiblingDir returns dir with suffix appended. A name that would get too long is shortened, with a checksum
+// in place of the rest.
+func SiblingDir(dir, suffix string) string {
+	parent, name := path.Split(dir)
+	if len(name)+len(suffix) <= maxName {
+		return dir + suffix
+	}
+	sum := fmt.Sprintf(".%08x", crc32.Checksum([]byte(name), Castagnoli))
+	return parent + name[:maxName-len(suffix)-len(sum)] + sum + suffix
+}
