@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // State is the durable state of a log at a checkpoint. To all other packages it is opaque bytes; package
@@ -22,7 +23,7 @@ type capture struct {
 	active    segmentCapture
 	manifest  []format.ManifestEntry // nil: as on disk
 	wanted    uint64                 // manifestWanted at the time
-	producers *producerTable
+	producers *producers.Table
 	inline    bool // the producers go into the State
 	remote    *remoteTable
 }
@@ -189,14 +190,14 @@ func (c *capture) syncDirectory() error {
 // holds it: nil for a table that is empty or goes into the State.
 func (c *capture) writeSnapshot() (*snapshotRef, error) {
 	if c.inline || c.producers.Len() == 0 {
-		c.state.Shared.Producers = encodeInlineProducers(c.producers)
+		c.state.Shared.Producers = producers.EncodeInline(c.producers)
 		return nil, nil
 	}
-	if last := c.files.snapshot.Load(); last != nil && last.version == c.producers.version {
+	if last := c.files.snapshot.Load(); last != nil && last.version == c.producers.Version {
 		return last, nil
 	}
-	ref := &snapshotRef{offset: c.state.ProducersEnd, version: c.producers.version}
-	name, data := format.FileName(ref.offset, format.SuffixSnapshot), encodeSnapshot(c.producers)
+	ref := &snapshotRef{offset: c.state.ProducersEnd, version: c.producers.Version}
+	name, data := format.FileName(ref.offset, format.SuffixSnapshot), producers.EncodeSnapshot(c.producers)
 	if c.files.note(&c.files.snapshots, ref.offset) {
 		return ref, c.files.create(name, data)
 	}

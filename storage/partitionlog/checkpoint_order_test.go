@@ -138,16 +138,16 @@ func TestFlushHearsOfAWriteThatWasLostWhileAReaderOpenedTheFile(t *testing.T) {
 	must(t, err)
 	s.closeFile()
 	beforeNext = func() error {
-		defer h.release()
+		defer h.Release()
 		beforeNext = func() error { return vfs.ErrLost }
 		return s.write(h, func() error {
-			_, err := h.file.WritevAt([][]byte{b}, at)
+			_, err := h.File.WritevAt([][]byte{b}, at)
 			return err
 		})
 	}
 	reader, err := s.acquire()
 	must(t, err)
-	reader.release()
+	reader.Release()
 	flush, err := l.Capture()
 	must(t, err)
 	if _, err := flush(); err == nil {

@@ -61,7 +61,7 @@ func (c *segmentCapture) flush() error {
 			return err
 		}
 		err = s.sync(h)
-		h.release()
+		h.Release()
 		if err != nil {
 			return s.files.fail(err) // lost data is not written again, even if the disk was only full
 		}

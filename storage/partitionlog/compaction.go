@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // Compaction removes records of a log that a later record of the same key replaces, as Kafka's log cleaner
@@ -40,7 +41,7 @@ type Compaction struct {
 
 	view      *View
 	config    Config
-	producers *producerTable
+	producers *producers.Table
 	from, to  protocol.Offset // what is dirty
 	dirty     int64           // bytes of the segments in which that lies from first on
 	end       protocol.Offset // what this pass has in its map ends here

@@ -194,9 +194,9 @@ func (c *Compaction) remainder(b batch.Batch) batch.Batch {
 	if !b.HasProducer() {
 		return nil
 	}
-	p := c.producers.find(b.ProducerID())
-	if p == nil || p.epoch != b.ProducerEpoch() || p.count == 0 ||
-		p.batches[p.count-1].LastOffset != b.LastOffset() {
+	p := c.producers.Find(b.ProducerID())
+	if p == nil || p.Epoch != b.ProducerEpoch() || p.Count == 0 ||
+		p.Batches[p.Count-1].LastOffset != b.LastOffset() {
 		return nil
 	}
 	if b.Count() == 0 {
@@ -224,7 +224,7 @@ func (c *Compaction) retainMarker(b batch.Batch) (batch.Batch, error) {
 	}
 	delete(c.ongoing, id)
 	c.ended[id] = struct{}{}
-	if p := c.producers.find(id); ongoing || b.BaseOffset() >= c.end || p != nil && p.updated == b.LastOffset() {
+	if p := c.producers.Find(id); ongoing || b.BaseOffset() >= c.end || p != nil && p.Updated == b.LastOffset() {
 		return b, nil
 	}
 	if _, set := b.DeleteHorizon(); !set {

@@ -90,8 +90,8 @@ func (sp span) firstTimestamp() (int64, bool) {
 	if err != nil {
 		return 0, false
 	}
-	defer h.release()
-	r := sp.scan(h.file, batch.HeaderSize)
+	defer h.Release()
+	r := sp.scan(h.File, batch.HeaderSize)
 	defer r.Close()
 	for at := SegmentPosition(0); at < sp.size; {
 		head, err := sp.header(&r, at, protocol.NoOffset)

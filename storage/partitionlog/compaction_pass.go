@@ -61,7 +61,7 @@ func (c *Compaction) selectRange() error {
 	c.view, c.config, c.producers = l.View(), l.config, new(l.producers.table.Clone())
 	dirty := l.local.dirtyRange(c.now, l.config.MinCompactionLagMs)
 	purgeDue := l.deadline.purgeDue(c.now, dirty)
-	c.from, c.to = dirty.from, min(dirty.to, c.producers.open.Stable(0, dirty.to))
+	c.from, c.to = dirty.from, min(dirty.to, c.producers.Open.Stable(0, dirty.to))
 	c.to = min(c.to, max(c.from, l.limits.at(c.now)))
 	c.purging, c.tombstones, c.hole = c.from == c.to && purgeDue, false, l.local.segments[0].erased.Load()
 	c.probing = l.deadline.isOverdue(dirty) || purgeDue

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 )
 
 // readerChunk is how much a batchReader reads at once, unless a batch is larger.
@@ -15,7 +16,7 @@ const readerChunk = 256 << 10
 // and must not do so for damaged data.
 type batchReader struct {
 	sp     span
-	handle *handle
+	handle *filecache.Handle
 	at     SegmentPosition // of buffer[used]
 	want   protocol.Offset // of the next batch, NoOffset if only its last one is known
 	last   protocol.Offset // of the next batch, only if want is NoOffset
@@ -50,7 +51,7 @@ func (r *batchReader) begin(sp span, from protocol.Offset) error {
 
 func (r *batchReader) close() {
 	if r.handle != nil {
-		r.handle.release()
+		r.handle.Release()
 		r.handle = nil
 	}
 }
@@ -62,7 +63,7 @@ func (r *batchReader) next() (batch.Batch, error) {
 		if filler := r.skipDeleted(); filler != nil {
 			return filler, nil
 		}
-		return nil, r.sp.examine(r.handle.file, r.at, err)
+		return nil, r.sp.examine(r.handle.File, r.at, err)
 	}
 	return b, err
 }
@@ -145,7 +146,7 @@ func (r *batchReader) fill(n int) error {
 	}
 	r.buffer, r.used = r.buffer[:size], 0
 	kept := copy(r.buffer, rest)
-	if got, err := r.handle.file.ReadAt(r.buffer[kept:], r.at+int64(kept)); kept+got < size {
+	if got, err := r.handle.File.ReadAt(r.buffer[kept:], r.at+int64(kept)); kept+got < size {
 		r.buffer = r.buffer[:0]
 		return fmt.Errorf("read %s at %d: %w", r.sp.Name(), r.at, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -50,7 +51,7 @@ func (w *shop) copy() error {
 		}
 	}
 	w.seen["copied"]++
-	if !bytes.Equal(encodeSnapshot(w.log.producers.table), encodeSnapshot(to.log.producers.table)) {
+	if !bytes.Equal(producers.EncodeSnapshot(w.log.producers.table), producers.EncodeSnapshot(to.log.producers.table)) {
 		return errors.New("the producers of the copy differ")
 	}
 	return errors.Join(to.look(), to.check())

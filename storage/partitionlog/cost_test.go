@@ -264,7 +264,7 @@ func TestEveryFlushMakesItsNamesDurable(t *testing.T) {
 		state, err := flush()
 		must(t, err)
 		back := openLog(t, fs.DurableClone(), Config{TopicID: testTopic}, state, Boot)
-		if back.View().End() != l.View().End() || back.producers.table.find(1).lastSequence() != i {
+		if back.View().End() != l.View().End() || back.producers.table.Find(1).LastSequence() != i {
 			t.Errorf("flush %d: got end %d", i, back.View().End())
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -131,10 +132,10 @@ func (sp *span) isFollowed(r *format.Scanner, at SegmentPosition, h *batch.Heade
 }
 
 // acquireForRead is acquire for callers that verify what they read.
-func (s *Segment) acquireForRead() (*handle, error) {
+func (s *Segment) acquireForRead() (*filecache.Handle, error) {
 	h, err := s.acquire()
 	if isDamage(err) {
-		return new(handle).init(format.UnopenedFile{Err: err}), nil
+		return new(filecache.Handle).Init(format.UnopenedFile{Err: err}), nil
 	}
 	return h, err
 }

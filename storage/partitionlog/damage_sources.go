@@ -113,8 +113,8 @@ func (r *Repair) scanDamaged(fn func(*span, *format.Scanner, SegmentPosition)) {
 	if err != nil {
 		return
 	}
-	defer h.release()
-	scan := sp.scan(h.file, probeSize)
+	defer h.Release()
+	scan := sp.scan(h.File, probeSize)
 	defer scan.Close()
 	scan.Ahead = r.extent.To
 	fn(&sp, &scan, r.extent.From+r.spool.size)

@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -71,7 +72,7 @@ func (r *Repair) prepareFile() (err error) {
 func (r *Repair) createFile(sp *span) (err error) {
 	old, _ := sp.Segment.acquire() // Usually there is none.
 	if old != nil {
-		defer old.release()
+		defer old.Release()
 	}
 	sp.opening.Lock()
 	defer sp.opening.Unlock()
@@ -81,13 +82,13 @@ func (r *Repair) createFile(sp *span) (err error) {
 	if sp.files.named.Add(1); old == nil {
 		return nil
 	}
-	err = errors.Join(sp.copyReadable(r.file, old.file, 0, r.extent.From),
-		sp.copyReadable(r.file, old.file, r.extent.To, sp.size), r.file.Sync())
+	err = errors.Join(sp.copyReadable(r.file, old.File, 0, r.extent.From),
+		sp.copyReadable(r.file, old.File, r.extent.To, sp.size), r.file.Sync())
 	if err != nil {
 		return errors.Join(err, sp.files.fs.Remove(sp.Name()))
 	}
-	old.orphaned.Store(true)
-	old.unpin(anyWrites)
+	old.Orphaned.Store(true)
+	old.Unpin(filecache.AnyWrites)
 	sp.closeFile()
 	sp.handle.CompareAndSwap(old, nil) // The cache may be about to drop it.
 	return nil

@@ -259,8 +259,8 @@ func (sp *span) batchCutBy(offset protocol.Offset) (format.Boundary, batch.Batch
 	if err != nil {
 		return format.Boundary{Offset: protocol.NoOffset}, nil, err
 	}
-	defer h.release()
-	found, err := sp.locate(h.file, offset)
+	defer h.Release()
+	found, err := sp.locate(h.File, offset)
 	if found.size == 0 {
 		return format.Boundary{Offset: protocol.NoOffset}, nil, err
 	}
@@ -272,11 +272,11 @@ func (sp *span) batchCutBy(offset protocol.Offset) (format.Boundary, batch.Batch
 		return begin, nil, err
 	}
 	cut := make(batch.Batch, found.size)
-	n, _ := h.file.ReadAt(cut, found.at) // examine reports a read error.
+	n, _ := h.File.ReadAt(cut, found.at) // examine reports a read error.
 	header, ok := batch.PeekHeader(cut[:n])
 	if !ok || header.Size != n || header.BaseOffset != found.base || !cut.VerifyCRC() ||
 		header.LastOffset >= sp.view.start && header.LeaderEpoch != sp.view.epochs.At(sp.view.start) {
-		return begin, nil, sp.examine(h.file, found.at, sp.corrupt(found.at, "the batch is damaged"))
+		return begin, nil, sp.examine(h.File, found.at, sp.corrupt(found.at, "the batch is damaged"))
 	}
 	return begin, cut, nil
 }
@@ -343,9 +343,9 @@ func (e *eraser) dropRanges(hole *format.Erasure) error {
 	sort := Sort{log: e.log, copies: []sortedCopy{c}}
 	defer sort.Close()
 	err = s.write(c.file, func() error {
-		size, err := c.file.file.Size()
+		size, err := c.file.File.Size()
 		if err == nil && size < c.To {
-			_, err = c.file.file.WriteAt([]byte{0}, c.To-1)
+			_, err = c.file.File.WriteAt([]byte{0}, c.To-1)
 		}
 		return err
 	})

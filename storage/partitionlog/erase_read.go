@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -110,7 +111,7 @@ func (sp *span) cutRegion(hole *format.Erasure, rest batch.Batch, q query) Regio
 	if q.to > hole.End.Offset {
 		region.Omitted = max(0, min(int64(q.maxBytes-len(rest)), sp.size-hole.End.Position))
 	}
-	region.handle = new(handle).init(&cutFile{rest: rest, position: region.Position})
+	region.handle = new(filecache.Handle).Init(&cutFile{rest: rest, position: region.Position})
 	return region
 }
 

@@ -1,7 +1,6 @@
 package partitionlog
 
 import (
-	"bytes"
 	"encoding/binary"
 	"hash/crc32"
 	"slices"
@@ -10,12 +9,6 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
-
-// sealSnapshot puts version and CRC before the body of a snapshot.
-func sealSnapshot(body []byte) []byte {
-	head := binary.BigEndian.AppendUint32([]byte{0, snapshotVersion}, crc32.Checksum(body, format.Castagnoli))
-	return append(head, body...)
-}
 
 // sealed appends the CRC that ends a state or a manifest.
 func sealed(body []byte) []byte {
@@ -41,24 +34,6 @@ func sampleManifest() []format.ManifestEntry {
 		}},
 		{Base: 9, End: 20, SealedInfo: format.SealedInfo{Size: 600, MaxTimestamp: -1, MaxOffset: 9, Known: true}},
 	}
-}
-
-func FuzzSnapshot(f *testing.F) {
-	table := newProducerTable(10)
-	table.Update(sent(3, 1, 2, 3, 4))
-	table.Update(sent(8, 2, 2, 3, 4))
-	f.Add(encodeSnapshot(table)[6:])
-	f.Add(kafkaSnapshot()[6:])
-	f.Fuzz(func(t *testing.T, body []byte) {
-		got, err := parseSnapshot(sealSnapshot(body), 1000)
-		if err != nil {
-			return
-		}
-		again, err := parseSnapshot(encodeSnapshot(got), 1000)
-		if err != nil || !bytes.Equal(encodeSnapshot(again), encodeSnapshot(got)) {
-			t.Errorf("does not come back: %v", err)
-		}
-	})
 }
 
 // FuzzIndexFiles puts arbitrary bytes where the index files of a log should be: every read is right anyway.

@@ -172,8 +172,8 @@ func (a *abortedScan) segment(sp *span) error {
 	if err != nil {
 		return err
 	}
-	defer file.release()
-	r := sp.scan(file.file, format.ScanBufferSize)
+	defer file.Release()
+	r := sp.scan(file.File, format.ScanBufferSize)
 	defer r.Close()
 	return sp.walk(&r, nil, -1, func(h *batch.Header, at SegmentPosition) (bool, error) {
 		if r.Unreadable != nil && h.LastOffset < sp.view.start {

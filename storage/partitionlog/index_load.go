@@ -83,7 +83,7 @@ func (sp *span) inMemory(mark format.IndexMark) *loadedIndex {
 		return nil
 	}
 	if !x.pinned() {
-		x.slot.touch()
+		x.slot.Touch()
 	}
 	return x
 }
@@ -121,8 +121,8 @@ func (sp *span) catchUp(x *loadedIndex) bool {
 	if err != nil {
 		return true // whoever wants to read hears of it
 	}
-	defer file.release()
-	r := sp.scan(file.file, format.ScanBufferSize)
+	defer file.Release()
+	r := sp.scan(file.File, format.ScanBufferSize)
 	defer r.Close()
 	for want := protocol.NoOffset; b.Size < sp.size; {
 		var h batch.Header

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
@@ -61,13 +62,13 @@ func (a *activeSegment) write(s *Segment, at SegmentPosition) error {
 	h, err := s.acquireForAppend()
 	if err == nil {
 		err = s.write(h, func() error {
-			n, err := h.file.WritevAt(a.buffers, at)
+			n, err := h.File.WritevAt(a.buffers, at)
 			if err != nil {
 				return err
 			}
 			return a.writeBack(h, at, at+SegmentPosition(n))
 		})
-		h.release()
+		h.Release()
 	}
 	clear(a.buffers)
 	a.buffers = a.buffers[:0]
@@ -84,7 +85,7 @@ func (a *activeSegment) write(s *Segment, at SegmentPosition) error {
 const writeBackBytes = 1 << 20
 
 // writeBack starts asynchronous write-back once writeBackBytes have accumulated.
-func (a *activeSegment) writeBack(h *handle, from, to SegmentPosition) error {
+func (a *activeSegment) writeBack(h *filecache.Handle, from, to SegmentPosition) error {
 	if a.begun > from { // another segment, or the log started over
 		a.begun = from
 	}
@@ -93,5 +94,5 @@ func (a *activeSegment) writeBack(h *handle, from, to SegmentPosition) error {
 	}
 	begun := a.begun
 	a.begun = to
-	return h.file.WriteBack(begun, to-begun)
+	return h.File.WriteBack(begun, to-begun)
 }

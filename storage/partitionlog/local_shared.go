@@ -99,3 +99,13 @@ func (l *localLog) indexLags(s *Segment) bool {
 	return c.lazy && c.loaded && !s.indexDurable(c.mark) &&
 		(lacking >= lazyEntries || c.sealed && (c.size >= lazySegmentBytes || l.shard.isLargeToPin(c.mark)))
 }
+
+func (s *Segment) sharedRanges() format.SharedRanges {
+	if ranges := s.shared.Load(); ranges != nil {
+		return *ranges
+	}
+	return nil
+}
+
+// setSharedRanges publishes the ranges of a segment. The caller holds the lock of the log.
+func (s *Segment) setSharedRanges(ranges format.SharedRanges) { s.shared.Store(&ranges) }

@@ -83,7 +83,7 @@ func (l *Log) Reconfigure(c Config) error {
 	c.TopicID, c.Handles, c.shared, c.group = l.config.TopicID, l.config.Handles, l.config.shared, l.config.group
 	c.Topic, c.Partition, c.Cache = l.config.Topic, l.config.Partition, l.config.Cache
 	l.config = c
-	l.producers.table.limit = c.MaxProducers
+	l.producers.table.Limit = c.MaxProducers
 	l.files.indexInterval.Store(int64(c.IndexIntervalBytes))
 	if l.futureLog.log != nil {
 		return l.futureLog.log.Reconfigure(c)

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -56,7 +57,7 @@ type world struct {
 	// The model: what the log holds after applied commands.
 	batches   []batch.Batch
 	start     protocol.Offset
-	producers *producerTable
+	producers *producers.Table
 
 	pending func() (State, error) // a capture that is not flushed yet
 	pendAt  int
@@ -66,7 +67,7 @@ type world struct {
 func runModel(t *testing.T, seed uint64) error {
 	w := &world{rng: rand.New(rand.NewPCG(seed, 1)), fs: newMem(t), now: 1000}
 	w.config = w.randomConfig()
-	w.producers = newProducerTable(withDefaults(w.config).MaxProducers)
+	w.producers = producers.New(withDefaults(w.config).MaxProducers)
 	var err error
 	if w.log, err = Open(w.disk(), testDir, w.config, nil, Boot); err != nil {
 		return err
@@ -322,7 +323,7 @@ func (w *world) compare() error {
 	if v.Start() != w.start || v.End() != w.end() {
 		return fmt.Errorf("got %d to %d, want %d to %d", v.Start(), v.End(), w.start, w.end())
 	}
-	if !bytes.Equal(encodeSnapshot(w.log.producers.table), encodeSnapshot(w.producers)) {
+	if !bytes.Equal(producers.EncodeSnapshot(w.log.producers.table), producers.EncodeSnapshot(w.producers)) {
 		return errors.New("the producer table differs")
 	}
 	checks := []func(*View) error{

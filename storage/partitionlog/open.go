@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -198,18 +199,18 @@ func (o *opening) list() error {
 func (o *opening) loadProducers() (err error) {
 	l := o.log
 	if o.state.SnapshotOffset == noOffset {
-		l.producers.table, err = parseInlineProducers(o.state.Shared.Producers, l.config.MaxProducers)
+		l.producers.table, err = producers.ParseInline(o.state.Shared.Producers, l.config.MaxProducers)
 		return err
 	}
 	name := l.files.path(format.FileName(o.state.SnapshotOffset, format.SuffixSnapshot))
-	data, err := vfs.ReadFile(l.files.fs, name, maxSnapshotBytes)
+	data, err := vfs.ReadFile(l.files.fs, name, producers.MaxSnapshotBytes)
 	if err != nil {
 		return requiredFileError(name, err)
 	}
-	if l.producers.table, err = parseSnapshot(data, l.config.MaxProducers); err != nil {
+	if l.producers.table, err = producers.ParseSnapshot(data, l.config.MaxProducers); err != nil {
 		return &CorruptError{File: name, Reason: err.Error()}
 	}
-	l.files.snapshot.Store(&snapshotRef{offset: o.state.SnapshotOffset, version: l.producers.table.version})
+	l.files.snapshot.Store(&snapshotRef{offset: o.state.SnapshotOffset, version: l.producers.table.Version})
 	return nil
 }
 

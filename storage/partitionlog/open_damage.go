@@ -48,11 +48,11 @@ func (o *opening) reportShortFiles() {
 		for at := short.size; at < sp.size; {
 			shared, end := sp.sharedRanges().Part(at, sp.size)
 			if shared == nil {
-				_ = sp.examine(h.file, at, nil) // It returns the error that it is given.
+				_ = sp.examine(h.File, at, nil) // It returns the error that it is given.
 			}
 			at = end
 		}
-		h.release()
+		h.Release()
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -92,11 +93,11 @@ func TestOnlyTheLargeIndexesExceedTheBudgetOfAShard(t *testing.T) {
 }
 
 func TestProducerTrackerTakesEachBatchOnceAndInOrder(t *testing.T) {
-	p := producerTracker{table: newProducerTable(10)}
+	p := producerTracker{table: producers.New(10)}
 	p.update(sent(5, 1, 0, 0, 1))
 	p.update(sent(0, 2, 0, 0, 2))
 	p.update(sent(0, 3, 0, 0, 2))
-	if p.install(newProducerTable(10), 1); p.end != 2 || p.table.Len() != 1 {
+	if p.install(producers.New(10), 1); p.end != 2 || p.table.Len() != 1 {
 		t.Errorf("got %d producers up to %d, want 1 up to 2", p.table.Len(), p.end)
 	}
 	p.open = p.open.With(7, 1)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // BatchMeta has what is needed to recognize a repetition of one of a producer's last batches.
@@ -16,10 +17,10 @@ type BatchMeta struct {
 
 // Producers is the table of the producer ids that wrote to a partition, with Kafka's rules for what they may
 // write next. It has one owner.
-type Producers struct{ table producerTable }
+type Producers struct{ table producers.Table }
 
 // NewProducers returns an empty table that holds at most limit producers.
-func NewProducers(limit int) *Producers { return &Producers{*newProducerTable(limit)} }
+func NewProducers(limit int) *Producers { return &Producers{*producers.New(limit)} }
 
 // Clone returns an independent copy of the table.
 func (t *Producers) Clone() *Producers { return &Producers{t.table.Clone()} }
@@ -58,7 +59,7 @@ func (t *Producers) Check(b batch.Batch) (duplicateOf *BatchMeta, err error) {
 	if duplicateOf != nil || err != nil {
 		return duplicateOf, err
 	}
-	if p := t.table.find(id); p != nil && p.txnFirstOffset != noOffset && !b.IsTransactional() {
+	if p := t.table.Find(id); p != nil && p.TxnFirstOffset != noOffset && !b.IsTransactional() {
 		return nil, protocol.Errorf(protocol.InvalidTxnState,
 			"producer %d has an open transaction, which the batch is not part of", id)
 	}
@@ -67,9 +68,9 @@ func (t *Producers) Check(b batch.Batch) (duplicateOf *BatchMeta, err error) {
 
 // checkEpoch fences older epochs of a producer.
 func (t *Producers) checkEpoch(id int64, epoch int16) error {
-	if p := t.table.find(id); p != nil && epoch < p.epoch {
+	if p := t.table.Find(id); p != nil && epoch < p.Epoch {
 		return protocol.Errorf(protocol.InvalidProducerEpoch,
-			"epoch of producer %d is %d, which is below the last seen epoch %d", id, epoch, p.epoch)
+			"epoch of producer %d is %d, which is below the last seen epoch %d", id, epoch, p.Epoch)
 	}
 	return nil
 }
@@ -78,26 +79,26 @@ func (t *Producers) checkEpoch(id int64, epoch int16) error {
 func (t *Producers) CheckSequence(
 	id int64, epoch int16, first, last int32,
 ) (duplicateOf *BatchMeta, err error) {
-	p := t.table.find(id)
+	p := t.table.Find(id)
 	if p == nil {
 		return nil, nil
 	}
 	if err := t.checkEpoch(id, epoch); err != nil {
 		return nil, err
 	}
-	if epoch > p.epoch {
+	if epoch > p.Epoch {
 		if first != 0 {
 			return nil, protocol.Errorf(protocol.OutOfOrderSequenceNumber,
 				"first sequence of producer %d in the new epoch %d is %d, not 0", id, epoch, first)
 		}
 		return nil, nil
 	}
-	for i := range p.batches[:p.count] {
-		if m := &p.batches[i]; m.firstSequence() == first && m.LastSequence == last {
+	for i := range p.Batches[:p.Count] {
+		if m := &p.Batches[i]; m.FirstSequence() == first && m.LastSequence == last {
 			return new(BatchMeta(*m)), nil
 		}
 	}
-	if known := p.lastSequence(); !follows(known, first) {
+	if known := p.LastSequence(); !follows(known, first) {
 		return nil, protocol.Errorf(protocol.OutOfOrderSequenceNumber,
 			"sequence %d of producer %d does not follow %d", first, id, known)
 	}
@@ -133,53 +134,53 @@ func (t *Producers) CheckMarker(m TransactionMarker) error {
 	if err := t.checkEpoch(m.ProducerID, m.ProducerEpoch); err != nil {
 		return err
 	}
-	p := t.table.find(m.ProducerID)
+	p := t.table.Find(m.ProducerID)
 	if p == nil {
 		return nil
 	}
-	if m.Version >= 2 && m.ProducerEpoch == p.epoch && p.txnFirstOffset != protocol.NoOffset {
+	if m.Version >= 2 && m.ProducerEpoch == p.Epoch && p.TxnFirstOffset != protocol.NoOffset {
 		return protocol.Errorf(protocol.InvalidProducerEpoch,
 			"epoch of producer %d is %d, with which it writes the open transaction; its marker has a later one",
 			m.ProducerID, m.ProducerEpoch)
 	}
-	if m.CoordinatorEpoch < p.coordinatorEpoch {
+	if m.CoordinatorEpoch < p.CoordinatorEpoch {
 		return protocol.Errorf(protocol.TransactionCoordinatorFenced,
 			"epoch of the coordinator of producer %d is %d, which is below the last seen epoch %d",
-			m.ProducerID, m.CoordinatorEpoch, p.coordinatorEpoch)
+			m.ProducerID, m.CoordinatorEpoch, p.CoordinatorEpoch)
 	}
 	return nil
 }
 
 // InTransaction reports whether a producer has an open transaction of this epoch.
 func (t *Producers) InTransaction(id int64, epoch int16) bool {
-	p := t.table.find(id)
-	return p != nil && p.txnFirstOffset != protocol.NoOffset && p.epoch == epoch
+	p := t.table.Find(id)
+	return p != nil && p.TxnFirstOffset != protocol.NoOffset && p.Epoch == epoch
 }
 
 // Full reports whether so many transactions are open that no other one may begin: open ones are never
 // forgotten, and would exceed the limit of the table.
-func (t *Producers) Full() bool { return len(t.table.open) >= t.table.limit }
+func (t *Producers) Full() bool { return len(t.table.Open) >= t.table.Limit }
 
 // Wrote reports whether batches of a producer's present epoch are known.
 func (t *Producers) Wrote(id int64) bool {
-	p := t.table.find(id)
-	return p != nil && p.count > 0
+	p := t.table.Find(id)
+	return p != nil && p.Count > 0
 }
 
 // Knows reports whether the table has a producer, with or without a batch in its present epoch.
-func Knows(t *Producers, id int64) bool { return t.table.find(id) != nil }
+func Knows(t *Producers, id int64) bool { return t.table.Find(id) != nil }
 
 // EachTransaction calls fn for the open transactions with their first offsets, the oldest first.
 func (t *Producers) EachTransaction(fn func(producer int64, first protocol.Offset)) {
-	for _, open := range t.table.open {
+	for _, open := range t.table.Open {
 		fn(open.Producer, open.First)
 	}
 }
 
 // EachOpen calls fn for the producers that have an open transaction, with their epochs.
 func (t *Producers) EachOpen(fn func(id int64, epoch int16)) {
-	for _, open := range t.table.open {
-		fn(open.Producer, t.table.find(open.Producer).epoch)
+	for _, open := range t.table.Open {
+		fn(open.Producer, t.table.Find(open.Producer).Epoch)
 	}
 }
 
@@ -187,9 +188,9 @@ func (t *Producers) EachOpen(fn func(id int64, epoch int16)) {
 // has written at or after an offset. A producer that copies old records from elsewhere uses their old
 // timestamps, and is not silent for that.
 func (t *Producers) Silent(before int64, since protocol.Offset) int64 {
-	t.table.each(func(p *producer) {
-		if p.updated >= since {
-			before = min(before, p.lastTimestamp)
+	t.table.Each(func(p *producers.Producer) {
+		if p.Updated >= since {
+			before = min(before, p.LastTimestamp)
 		}
 	})
 	return before
@@ -207,10 +208,10 @@ type ProducerState struct {
 
 // Each calls fn for the producers in no order.
 func (t *Producers) Each(fn func(ProducerState)) {
-	t.table.each(func(p *producer) {
+	t.table.Each(func(p *producers.Producer) {
 		fn(ProducerState{
-			ID: p.id, Epoch: p.epoch, LastSequence: p.lastSequence(), LastTimestamp: p.lastTimestamp,
-			CoordinatorEpoch: p.coordinatorEpoch, TransactionStart: p.txnFirstOffset,
+			ID: p.ID, Epoch: p.Epoch, LastSequence: p.LastSequence(), LastTimestamp: p.LastTimestamp,
+			CoordinatorEpoch: p.CoordinatorEpoch, TransactionStart: p.TxnFirstOffset,
 		})
 	})
 }

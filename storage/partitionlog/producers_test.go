@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // sent returns a batch of n records of a producer.
@@ -87,12 +88,12 @@ func TestMarkersEndTransactions(t *testing.T) {
 		BaseOffset: 5, Producer: &batch.Producer{ID: 1, Epoch: 2, Sequence: 0}, Transactional: true,
 	}, batch.Record{})
 	table.Update(open)
-	if p := table.table.find(1); p.txnFirstOffset != 5 {
+	if p := table.table.Find(1); p.TxnFirstOffset != 5 {
 		t.Fatalf("got %+v", p)
 	}
 	table.Update(marker(6, 1, 2, 44))
-	p := table.table.find(1)
-	if p.txnFirstOffset != noOffset || p.coordinatorEpoch != 44 || p.lastTimestamp != 70 || p.count != 1 {
+	p := table.table.Find(1)
+	if p.TxnFirstOffset != noOffset || p.CoordinatorEpoch != 44 || p.LastTimestamp != 70 || p.Count != 1 {
 		t.Errorf("got %+v", p)
 	}
 	table.Update(marker(7, 1, 3, 45)) // the coordinator fences with a higher epoch
@@ -121,42 +122,14 @@ func TestSnapshotKeepsAllFiveBatches(t *testing.T) {
 		table.Update(sent(protocol.Offset(i), 4, 1, i, 1))
 	}
 	table.Update(sent(9, -7+8, 1, 0, 3))
-	parsed, err := parseSnapshot(encodeSnapshot(&table.table), 100)
+	parsed, err := producers.ParseSnapshot(producers.EncodeSnapshot(&table.table), 100)
 	must(t, err)
 	back := &Producers{*parsed}
 	original, err := back.CheckSequence(4, 1, 1, 1)
 	if err != nil || original == nil || original.BaseOffset != 1 {
 		t.Errorf("got %v, %v", original, err)
 	}
-	if !bytes.Equal(encodeSnapshot(&back.table), encodeSnapshot(&table.table)) {
+	if !bytes.Equal(producers.EncodeSnapshot(&back.table), producers.EncodeSnapshot(&table.table)) {
 		t.Error("the table differs")
-	}
-}
-
-// kafkaSnapshot is a snapshot as Kafka lays it out: producer 1, epoch 2, sequence 3, offset 4, delta 1,
-// timestamp 5, coordinator epoch 6, no transaction.
-func kafkaSnapshot() []byte {
-	body := []byte{0, 0, 0, 1}
-	body = binary.BigEndian.AppendUint64(body, 1)
-	body = append(body, 0, 2, 0, 0, 0, 3)
-	body = binary.BigEndian.AppendUint64(body, 4)
-	body = append(body, 0, 0, 0, 1)
-	body = binary.BigEndian.AppendUint64(body, 5)
-	body = append(body, 0, 0, 0, 6)
-	body = binary.BigEndian.AppendUint64(body, math.MaxUint64)
-	return sealSnapshot(body)
-}
-
-func TestReadsKafkasSnapshot(t *testing.T) {
-	parsed, err := parseSnapshot(kafkaSnapshot(), 10)
-	must(t, err)
-	table := &Producers{*parsed}
-	original, err := table.CheckSequence(1, 2, 2, 3)
-	if err != nil || original == nil || *original != (BatchMeta{3, 4, 3, 5}) {
-		t.Errorf("got %+v, %v", original, err)
-	}
-	ours := encodeSnapshot(&table.table)
-	if !bytes.Equal(ours[6:][:4+snapshotEntrySize], kafkaSnapshot()[6:]) {
-		t.Errorf("got %v, want Kafka's bytes first", ours)
 	}
 }

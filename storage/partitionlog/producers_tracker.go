@@ -6,6 +6,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // producerTracker follows the producers and the transactions of a log.
@@ -14,7 +15,7 @@ import (
 // Restore appends batches to the moment when its last chunk, or the entries that it was ahead of, have
 // arrived. open is never behind: it has the transactions that are open at the end of the log.
 type producerTracker struct {
-	table *producerTable
+	table *producers.Table
 	end   protocol.Offset
 	open  format.OpenTransactions
 }
@@ -39,9 +40,9 @@ func (p *producerTracker) updateAll(data []byte, from protocol.Offset) protocol.
 }
 
 // install takes the table of a snapshot transfer, which reflects the batches below end, unless it is older.
-func (p *producerTracker) install(table *producerTable, end protocol.Offset) {
+func (p *producerTracker) install(table *producers.Table, end protocol.Offset) {
 	if p.end <= end {
-		table.version = p.table.version + 1 // no snapshot of the old table may pass for this one
+		table.Version = p.table.Version + 1 // no snapshot of the old table may pass for this one
 		p.table, p.end = table, end
 	}
 }
@@ -50,9 +51,9 @@ func (p *producerTracker) install(table *producerTable, end protocol.Offset) {
 // they have changed. Those that were followed meanwhile are the same, except if the log started over in the
 // middle of one.
 func (p *producerTracker) settle(logEnd protocol.Offset) bool {
-	if p.end < logEnd || slices.Equal(p.open, p.table.open) {
+	if p.end < logEnd || slices.Equal(p.open, p.table.Open) {
 		return false
 	}
-	p.open = p.table.open
+	p.open = p.table.Open
 	return true
 }

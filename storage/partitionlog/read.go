@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -20,7 +21,7 @@ type Region struct {
 	Position int64
 	Length   int64
 	Omitted  int64 // bytes that follow within the limit of the read, and are left to the next read
-	handle   *handle
+	handle   *filecache.Handle
 	readers  *readers // counts the references under from, unless it is nil
 	from     protocol.Offset
 	// copied is the size of a first batch that the log start cuts. Erasure changes its pages while it is still
@@ -34,7 +35,7 @@ type Region struct {
 
 // Retain adds a reference.
 func (r Region) Retain() {
-	if r.handle != nil && !r.handle.retain() {
+	if r.handle != nil && !r.handle.Retain() {
 		panic("BUG: got a retain of a released region, want one that is held")
 	}
 	r.readers.add(r.from, 1)
@@ -43,7 +44,7 @@ func (r Region) Retain() {
 // Release gives up one reference.
 func (r Region) Release() {
 	if r.handle != nil {
-		r.handle.release()
+		r.handle.Release()
 	}
 	r.readers.add(r.from, -1)
 }
@@ -71,7 +72,7 @@ func (r Region) ReadAt(p []byte, offset int64) (int, error) {
 	if short {
 		p = p[:r.Length-offset]
 	}
-	file, position := io.ReaderAt(r.handle.file), r.Position+offset
+	file, position := io.ReaderAt(r.handle.File), r.Position+offset
 	if m := mixedOf(r.handle); m != nil && m.pieces.HasDeferred() {
 		file, position = &m.pieces, position-m.from
 	}
@@ -90,7 +91,7 @@ func (r Region) Fd() (uintptr, bool) {
 	if r.handle == nil {
 		return 0, false
 	}
-	return r.handle.file.Fd()
+	return r.handle.File.Fd()
 }
 
 // Memory returns the next bytes from an offset on if the region has verified them in memory, and else nil.
@@ -119,7 +120,7 @@ func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) 
 	if copied := int64(r.copied); offset < copied {
 		return 0, 0, min(copied, r.Length) - offset, false
 	}
-	file, position, size := r.handle.file, r.Position+offset, r.Length-offset
+	file, position, size := r.handle.File, r.Position+offset, r.Length-offset
 	if m := mixedOf(r.handle); m != nil {
 		file, position, size = m.pieces.Next(position - m.from)
 	} else if !vfs.MayLend(file) {
@@ -212,7 +213,7 @@ func (sp *span) read(q query) (Region, error) {
 	if region.Length > 0 {
 		return region, nil
 	}
-	h.release()
+	h.Release()
 	if d := sp.damage.reaching(0); wasIntact && d != nil && d.Next <= q.from {
 		// The header of a damaged batch has claimed the offsets of the intact ones after it.
 		return sp.read(q)
@@ -221,15 +222,15 @@ func (sp *span) read(q query) (Region, error) {
 }
 
 // region finds and verifies the bytes of a read.
-func (sp *span) region(h *handle, q query) (region Region, err error) {
-	first, err := sp.locate(h.file, q.from)
+func (sp *span) region(h *filecache.Handle, q query) (region Region, err error) {
+	first, err := sp.locate(h.File, q.from)
 	if err != nil || (first.size > q.maxBytes && !q.atLeastOne) {
 		return Region{}, err
 	}
 	at, least := first.at, first.at+int64(first.size)
 	end := min(at+int64(max(q.maxBytes, first.size)), sp.size)
 	if q.to < sp.end {
-		cut, err := sp.locate(h.file, q.to)
+		cut, err := sp.locate(h.File, q.to)
 		if cut.size == 0 {
 			return Region{}, err
 		}
@@ -255,11 +256,11 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		m.pieces.IsRepair, m.pieces.IsCopied = q.isRepair, q.isCopied
 		good, err = m.pin(at, sp.withoutPartialBatch(end, large), sp, first.base)
 	case good == 0:
-		good, err = sp.verifyRange(h.file, at, end, first.base)
+		good, err = sp.verifyRange(h.File, at, end, first.base)
 	}
 	if good < least {
 		if err == nil { // The size in the header is not that in the tail.
-			err = sp.examine(h.file, at, sp.corrupt(at, "the batch is longer than %d bytes", first.size))
+			err = sp.examine(h.File, at, sp.corrupt(at, "the batch is longer than %d bytes", first.size))
 		}
 		return Region{}, err
 	}

@@ -25,7 +25,7 @@ func (v *View) next(r Region) (protocol.Offset, error) {
 		return protocol.NoOffset, ErrOffsetOutOfRange
 	}
 	sp, end := v.span(i), r.Position+r.Length
-	if cut, is := r.handle.file.(*cutFile); is {
+	if cut, is := r.handle.File.(*cutFile); is {
 		if r.Length < int64(len(cut.rest)) {
 			return cut.rest.BaseOffset(), nil
 		}
@@ -46,7 +46,7 @@ func (v *View) next(r Region) (protocol.Offset, error) {
 	if b, ok := sp.sharedBatchAt(end); ok {
 		return b.Base, nil
 	}
-	return sp.offsetAt(r.handle.file, end)
+	return sp.offsetAt(r.handle.File, end)
 }
 
 // BatchEnd returns the offset after the batch that holds an offset. It does not verify a local batch.
@@ -69,8 +69,8 @@ func (v *View) BatchEnd(offset protocol.Offset) (protocol.Offset, error) {
 	if err != nil {
 		return protocol.NoOffset, err
 	}
-	defer h.release()
-	found, err := sp.locate(h.file, offset)
+	defer h.Release()
+	found, err := sp.locate(h.File, offset)
 	if err != nil {
 		return protocol.NoOffset, err
 	}

@@ -145,7 +145,7 @@ func TestNoReaderOfSmallBatchesGetsADamagedOne(t *testing.T) {
 	}
 	for reader, region := range regions {
 		data := make([]byte, region.Length)
-		_, err = region.handle.file.ReadAt(data[:batch.HeaderSize], int64((batches-1)*size)) // as View.Next does
+		_, err = region.handle.File.ReadAt(data[:batch.HeaderSize], int64((batches-1)*size)) // as View.Next does
 		must(t, err)
 		_, err = region.Verifying().ReadAt(data, 0)
 		must(t, err)

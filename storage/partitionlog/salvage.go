@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -72,9 +73,9 @@ type Salvage struct {
 
 	in         SalvageInput
 	state      format.State
-	names      []string       // in the directory
-	foreign    bool           // the directory belongs to another topic
-	producers  *producerTable // nil if the table is lost
+	names      []string         // in the directory
+	foreign    bool             // the directory belongs to another topic
+	producers  *producers.Table // nil if the table is lost
 	remote     *remoteTable
 	progress   format.CompactionProgress
 	segments   []*salvageSegment

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -192,15 +193,15 @@ func (s *Salvage) readProducers() {
 	var err error
 	limit, name := s.in.Config.MaxProducers, format.FileName(s.state.SnapshotOffset, format.SuffixSnapshot)
 	if s.state.SnapshotOffset == protocol.NoOffset {
-		s.producers, err = parseInlineProducers(s.state.Shared.Producers, limit)
+		s.producers, err = producers.ParseInline(s.state.Shared.Producers, limit)
 	} else {
-		s.producers, err = parseSnapshot(s.read(name, maxSnapshotBytes), limit)
+		s.producers, err = producers.ParseSnapshot(s.read(name, producers.MaxSnapshotBytes), limit)
 	}
 	if err != nil {
 		s.harmless(name, "the producer table is missing or damaged, and follows from the records")
 		return
 	}
-	s.producers.each(func(p *producer) { s.MaxProducerID = max(s.MaxProducerID, p.id) })
+	s.producers.Each(func(p *producers.Producer) { s.MaxProducerID = max(s.MaxProducerID, p.ID) })
 }
 
 // readRemote reads the table of remote segments. A later table replaces a lost one, and else the bucket does.

@@ -165,7 +165,7 @@ func (s *Salvage) wasOpen(producer int64, offset protocol.Offset) bool {
 	if s.producers == nil {
 		return false
 	}
-	first, open := s.producers.open.Of(producer)
+	first, open := s.producers.Open.Of(producer)
 	return open && first <= offset
 }
 

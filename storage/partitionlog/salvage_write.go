@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -23,7 +24,7 @@ type salvageWriter struct {
 
 	next     format.State
 	manifest []format.ManifestEntry
-	table    *producerTable
+	table    *producers.Table
 	open     format.OpenTransactions
 	gapsSeen int
 	marked   []protocol.Offset // the offsets of the new markers, ascending
@@ -48,7 +49,7 @@ func (s *Salvage) Write(ctx context.Context, fs vfs.FS, dir string) (_ State, ob
 		Start: s.start, First: s.state.First, End: s.state.First, Epochs: s.state.Epochs, SnapshotOffset: protocol.NoOffset,
 		Shared: format.SharedState{TopicID: s.in.Config.TopicID, Name: path.Base(s.in.Dir)},
 	}
-	if w.table = newProducerTable(s.in.Config.MaxProducers); s.producers != nil {
+	if w.table = producers.New(s.in.Config.MaxProducers); s.producers != nil {
 		w.table, w.next.ProducersEnd = new(s.producers.Clone()), s.state.ProducersEnd
 	}
 	defer func() {
@@ -149,7 +150,7 @@ func (w *salvageWriter) fillGap(segment *salvageSegment, g salvageGap) error {
 		}
 	}
 	if unknown { // Any producer may have used sequence numbers in the gap. An unknown one may continue with any.
-		w.table.removeIf(func(p *producer) bool { return p.txnFirstOffset == protocol.NoOffset })
+		w.table.RemoveIf(func(p *producers.Producer) bool { return p.TxnFirstOffset == protocol.NoOffset })
 	}
 	return nil
 }
@@ -244,14 +245,14 @@ func (w *salvageWriter) writeSmallFiles() error {
 	if ranges := w.givenUp(); len(ranges) > 0 {
 		contents[format.NameGivenUp] = format.EncodeGivenUp(ranges)
 	}
-	table := newProducerTable(w.table.limit)
-	w.table.each(func(stored *producer) { // A transaction without records is not open: its marker may be lost.
+	table := producers.New(w.table.Limit)
+	w.table.Each(func(stored *producers.Producer) { // A transaction without records is not open: its marker may be lost.
 		p := *stored
-		p.txnFirstOffset, _ = w.open.Of(p.id)
-		table.insert(p)
+		p.TxnFirstOffset, _ = w.open.Of(p.ID)
+		table.Insert(p)
 	})
 	if table.Len() > 0 {
-		next.SnapshotOffset, contents[format.FileName(next.End, format.SuffixSnapshot)] = next.End, encodeSnapshot(table)
+		next.SnapshotOffset, contents[format.FileName(next.End, format.SuffixSnapshot)] = next.End, producers.EncodeSnapshot(table)
 	}
 	return w.writeFiles(contents)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -143,8 +144,8 @@ func (f *files) progressFile(disk *scrubio.Disk) derivedFile {
 	}
 }
 
-func (f *files) producersFile(disk *scrubio.Disk, table *producerTable) derivedFile {
-	ref, limit := f.snapshot.Load(), table.limit
+func (f *files) producersFile(disk *scrubio.Disk, table *producers.Table) derivedFile {
+	ref, limit := f.snapshot.Load(), table.Limit
 	if ref == nil {
 		return derivedFile{}
 	}
@@ -152,16 +153,16 @@ func (f *files) producersFile(disk *scrubio.Disk, table *producerTable) derivedF
 	return derivedFile{
 		check: func() error {
 			return disk.Verify(f.path(name), func(data []byte) bool {
-				_, err := parseSnapshot(data, limit)
+				_, err := producers.ParseSnapshot(data, limit)
 				return err == nil
 			})
 		},
 		rewrite: func() error {
-			if ref.version != table.version {
+			if ref.version != table.Version {
 				disk.Checkpoint = true
 				return errAwaitsCheckpoint
 			}
-			return f.replaceDurably(name, encodeSnapshot(table))
+			return f.replaceDurably(name, producers.EncodeSnapshot(table))
 		},
 	}
 }

@@ -77,8 +77,8 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 	if err != nil {
 		return result, false, err
 	}
-	defer file.release()
-	r := sp.scan(file.file, probeSize)
+	defer file.Release()
+	r := sp.scan(file.File, probeSize)
 	defer r.Close()
 	err = sp.walk(&r, x.Offsets, first, func(h *batch.Header, at SegmentPosition) (bool, error) {
 		if h.MaxTimestamp < ms || h.LastOffset < sp.view.start {
@@ -187,8 +187,8 @@ func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordA
 	if err != nil {
 		return best, err
 	}
-	defer file.release()
-	r := sp.scan(file.file, probeSize)
+	defer file.Release()
+	r := sp.scan(file.File, probeSize)
 	defer r.Close()
 	best.timestamp = batch.NoTimestamp
 	err = sp.walk(&r, x.Offsets, x.Offsets.Floor(int32(from-sp.base)),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -138,9 +139,9 @@ type Segment struct {
 	erased atomic.Pointer[format.Erasure]
 	erase  eraseProgress
 
-	handle  atomic.Pointer[handle]
-	written atomic.Pointer[handle] // has unsynced data
-	opening progress.Mutex         // one goroutine at a time opens the file
+	handle  atomic.Pointer[filecache.Handle]
+	written atomic.Pointer[filecache.Handle] // has unsynced data
+	opening progress.Mutex                   // one goroutine at a time opens the file
 	gone    atomic.Bool
 	// replaced says that the segment is gone because a compacted one has taken its place.
 	replaced atomic.Bool
@@ -174,7 +175,7 @@ type loadedIndex struct {
 	wanted format.IndexMark // the expected checksums when it was loaded
 	// sinceEntry is IndexBuilder.sinceEntry if the index was rebuilt by a scan, else -1.
 	sinceEntry int
-	slot       slot
+	slot       filecache.Slot
 }
 
 // loadedIndexOverhead is roughly the memory of a loaded index beyond its entries.
@@ -189,20 +190,20 @@ func (s *Segment) name(suffix string) string { return s.files.path(format.FileNa
 
 // acquire returns the open file with one reference for the caller. A segment that retention has removed
 // answers ErrOffsetOutOfRange.
-func (s *Segment) acquire() (*handle, error) { return s.open(false) }
+func (s *Segment) acquire() (*filecache.Handle, error) { return s.open(false) }
 
 // acquireForAppend is acquire for the owner: it creates the file if it does not exist.
-func (s *Segment) acquireForAppend() (*handle, error) { return s.open(true) }
+func (s *Segment) acquireForAppend() (*filecache.Handle, error) { return s.open(true) }
 
 // open returns the cached file, or opens it and hands it to the cache.
-func (s *Segment) open(create bool) (*handle, error) {
-	if h := s.handle.Load(); h != nil && h.retain() {
-		h.slot.touch()
+func (s *Segment) open(create bool) (*filecache.Handle, error) {
+	if h := s.handle.Load(); h != nil && h.Retain() {
+		h.Slot.Touch()
 		return h, nil
 	}
 	s.opening.Lock()
 	defer s.opening.Unlock()
-	if h := s.handle.Load(); h != nil && h.retain() {
+	if h := s.handle.Load(); h != nil && h.Retain() {
 		return h, nil
 	}
 	if s.gone.Load() {
@@ -222,11 +223,11 @@ func (s *Segment) open(create bool) (*handle, error) {
 		_ = file.Close() // it was opened too late to hear of it if that write was lost
 		return h, nil
 	}
-	h := new(handle).init(file)
-	h.retain() // for the cache
-	h.slot = slot{cost: 1, drop: func() { s.drop(h) }}
+	h := new(filecache.Handle).Init(file)
+	h.Retain() // for the cache
+	h.Slot = filecache.Slot{Cost: 1, Drop: func() { s.drop(h) }}
 	s.handle.Store(h)
-	s.files.handles.files.add(&h.slot)
+	s.files.handles.files.Add(&h.Slot)
 	return h, nil
 }
 
@@ -275,13 +276,13 @@ func (s *Segment) cutTo(end SegmentPosition) error {
 	if err != nil {
 		return err
 	}
-	defer h.release()
-	size, err := h.file.Size()
+	defer h.Release()
+	size, err := h.File.Size()
 	if err != nil || size <= end && !s.reopened {
 		return err
 	}
 	if size > end {
-		if err := h.file.Truncate(end); err != nil {
+		if err := h.File.Truncate(end); err != nil {
 			return err
 		}
 	}
@@ -292,10 +293,10 @@ func (s *Segment) cutTo(end SegmentPosition) error {
 func (s *Segment) closeFile() {
 	h := s.handle.Load()
 	if h != nil {
-		s.files.handles.files.remove(&h.slot)
+		s.files.handles.files.Remove(&h.Slot)
 	}
 	if h := s.written.Load(); h != nil && s.gone.Load() {
-		h.unpin(anyWrites)
+		h.Unpin(filecache.AnyWrites)
 	}
 }
 
@@ -305,14 +306,14 @@ func (s *Segment) dropIndex() { s.forget(s.index.Load()) }
 // forget takes an index out of the cache, which may have done so before.
 func (s *Segment) forget(x *loadedIndex) {
 	if x != nil {
-		s.files.handles.indexes.remove(&x.slot)
+		s.files.handles.indexes.Remove(&x.slot)
 	}
 }
 
 // keepIndex publishes a loaded index that the cache may drop. It gives way to a pinned one: the owner closed
 // the segment while a reader of an older view was loading.
 func (s *Segment) keepIndex(x *loadedIndex) {
-	x.slot = slot{cost: int64(x.Bytes() + loadedIndexOverhead), drop: func() { s.index.CompareAndSwap(x, nil) }}
+	x.slot = filecache.Slot{Cost: int64(x.Bytes() + loadedIndexOverhead), Drop: func() { s.index.CompareAndSwap(x, nil) }}
 	for {
 		old := s.index.Load()
 		if old != nil && old.pinned() {
@@ -320,14 +321,14 @@ func (s *Segment) keepIndex(x *loadedIndex) {
 		}
 		if s.index.CompareAndSwap(old, x) {
 			s.forget(old)
-			s.files.handles.indexes.add(&x.slot)
+			s.files.handles.indexes.Add(&x.slot)
 			return
 		}
 	}
 }
 
 // pinned reports whether the index has to stay in memory because the files do not have it yet.
-func (x *loadedIndex) pinned() bool { return x.slot.drop == nil }
+func (x *loadedIndex) pinned() bool { return x.slot.Drop == nil }
 
 // setIndexDurable notes what the index files durably hold.
 func (s *Segment) setIndexDurable(m format.IndexMark) { s.filed.Store(&m) }

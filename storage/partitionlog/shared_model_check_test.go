@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -47,7 +48,7 @@ func (r *modelReplica) compare() error {
 	if r.config.Compact || v.Start() > want.view.Start() || v.End() > want.view.End() {
 		return nil // compaction, or a transfer that is ahead of the entries, changes the other answers
 	}
-	if !bytes.Equal(encodeSnapshot(r.log.producers.table), encodeSnapshot(want.producers)) {
+	if !bytes.Equal(producers.EncodeSnapshot(r.log.producers.table), producers.EncodeSnapshot(want.producers)) {
 		return errors.New("the producer tables differ")
 	}
 	offset, ms := r.offsetIn(v), r.now-r.rng.Int64N(1000)

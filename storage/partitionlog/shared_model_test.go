@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -89,7 +90,7 @@ type modelNode struct {
 type committedEntry struct {
 	wal.Entry
 	view      *View
-	producers *producerTable
+	producers *producers.Table
 }
 
 // modelReplica is a partition and its replica on the node.

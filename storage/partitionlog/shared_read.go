@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -12,7 +13,7 @@ import (
 
 // acquire returns the content of the segment for reading, with one reference for the caller. For a segment
 // with shared ranges that is a mixedFile.
-func (sp *span) acquire() (*handle, error) {
+func (sp *span) acquire() (*filecache.Handle, error) {
 	if len(sp.sharedRanges()) == 0 {
 		return sp.acquireForRead()
 	}
@@ -20,25 +21,25 @@ func (sp *span) acquire() (*handle, error) {
 		return nil, sp.lostForGood()
 	}
 	m := &mixedFile{segment: sp.Segment, pieces: sp.files.store.NewPieces()}
-	return m.handle.init(m), nil
+	return m.handle.Init(m), nil
 }
 
 // mixedFile reads a segment as if all of it were in its file. It implements only ReadAt, Fd and Close.
 type mixedFile struct {
 	vfs.File
-	handle  handle
+	handle  filecache.Handle
 	segment *Segment
 
 	// The bytes of a Region are pinned: they stay readable whatever the sorter and retention do.
 	from   SegmentPosition
 	pieces sharedlog.Pieces
-	own    *handle // the segment's file, if pieces has a part of it
+	own    *filecache.Handle // the segment's file, if pieces has a part of it
 }
 
 // mixedOf returns the file of a handle if it is a mixedFile. h may be nil.
-func mixedOf(h *handle) (m *mixedFile) {
+func mixedOf(h *filecache.Handle) (m *mixedFile) {
 	if h != nil {
-		m, _ = h.file.(*mixedFile)
+		m, _ = h.File.(*mixedFile)
 	}
 	return m
 }
@@ -77,7 +78,7 @@ func (m *mixedFile) pinOwn(from, to SegmentPosition, sp *span, base protocol.Off
 			return err
 		}
 	}
-	m.pieces.AddFile(m.own.file, from, to-from)
+	m.pieces.AddFile(m.own.File, from, to-from)
 	return err
 }
 
@@ -119,7 +120,7 @@ func (m *mixedFile) Fd() (uintptr, bool) { return 0, false }
 func (m *mixedFile) Close() error {
 	m.pieces.Close()
 	if m.own != nil {
-		m.own.release()
+		m.own.Release()
 	}
 	return nil
 }

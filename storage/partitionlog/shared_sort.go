@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -39,7 +40,7 @@ type Sort struct {
 type sortedCopy struct {
 	format.SharedRange
 	segment  *Segment
-	file     *handle
+	file     *filecache.Handle
 	diverged bool // Segment.diverged when the file was opened
 }
 
@@ -76,12 +77,12 @@ func (s *Sort) Copy(buffer []byte) (int64, error) {
 		return 0, err
 	}
 	if err = s.copy(&c, buffer); err != nil || c.To == c.From {
-		c.file.release()
+		c.file.Release()
 		return 0, err
 	}
 	if n := len(s.copies) - 1; n >= 0 && s.copies[n].file == c.file && s.copies[n].To == c.From {
 		s.copies[n].Next, s.copies[n].To = c.Next, c.To
-		c.file.release()
+		c.file.Release()
 	} else {
 		s.copies = append(s.copies, c)
 	}
@@ -191,7 +192,7 @@ func (s *Sort) copyOne(c *sortedCopy, whole *format.SharedRange, b *sharedlog.Ba
 // write writes verified bytes to the segment file, and starts their write-back.
 func (c *sortedCopy) write(data []byte, at SegmentPosition) error {
 	err := c.segment.write(c.file, func() error {
-		_, err := c.file.file.WriteAt(data, at)
+		_, err := c.file.File.WriteAt(data, at)
 		return err
 	})
 	if err != nil {
@@ -209,7 +210,7 @@ func (s *Sort) Commit() (checkpoint bool, err error) {
 	l := s.log
 	for i, c := range s.copies {
 		if planted.RecordUnsyncedSort {
-			c.file.unpin(anyWrites)
+			c.file.Unpin(filecache.AnyWrites)
 		} else if i == 0 || c.file != s.copies[i-1].file {
 			if err := c.segment.sync(c.file); err != nil {
 				return false, l.files.fail(err)
@@ -220,7 +221,7 @@ func (s *Sort) Commit() (checkpoint bool, err error) {
 			_, _ = sp.indexes() // readers that need the index get the error
 		}
 		if s.Cold {
-			vfs.EvictRange(c.file.file, c.From, c.To-c.From)
+			vfs.EvictRange(c.file.File, c.From, c.To-c.From)
 		}
 	}
 	rest, checkpoint, err := s.dropRanges()
@@ -240,7 +241,7 @@ func (s *Sort) dropRanges() (rest *capture, checkpoint bool, err error) {
 	}
 	sorted := map[*Segment]bool{}
 	for _, c := range s.copies {
-		if c.segment.base < l.local.segments[0].base || c.segment.diverged != c.diverged || c.file.orphaned.Load() {
+		if c.segment.base < l.local.segments[0].base || c.segment.diverged != c.diverged || c.file.Orphaned.Load() {
 			continue // the segment is deleted, or its file is replaced by another one
 		}
 		c.segment.setSharedRanges(c.segment.sharedRanges().Without(c.SharedRange))
@@ -270,9 +271,9 @@ func (s *Sort) dropRanges() (rest *capture, checkpoint bool, err error) {
 func (s *Sort) Close() {
 	for _, c := range s.copies {
 		if c.segment.gone.Load() {
-			c.file.unpin(anyWrites)
+			c.file.Unpin(filecache.AnyWrites)
 		}
-		c.file.release()
+		c.file.Release()
 	}
 	s.copies = nil
 }

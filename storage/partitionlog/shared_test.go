@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -62,10 +63,10 @@ func TestAppendsAndCheckpointsOfAnAttachedLogTouchNoFile(t *testing.T) {
 			produce(1)
 		}
 	}
-	want := encodeInlineProducers(r.log.producers.table)
+	want := producers.EncodeInline(r.log.producers.table)
 	must(t, r.crash())
 	must(t, r.compareBatches(r.log.View(), 0))
-	if got := encodeInlineProducers(r.log.producers.table); !bytes.Equal(got, want) {
+	if got := producers.EncodeInline(r.log.producers.table); !bytes.Equal(got, want) {
 		t.Errorf("got the producers %x, want %x", got, want)
 	}
 }
@@ -219,13 +220,13 @@ var rewriteState = flags.Bool("rewrite", false, "write the golden State of the p
 
 func TestStateOfVersion7HasItsRecordedFormat(t *testing.T) {
 	const golden = "testdata/state-v7"
-	table, want := newProducerTable(10), sampleState()
+	table, want := producers.New(10), sampleState()
 	for offset := range protocol.Offset(8) {
 		table.Update(sentAt(offset, int64(offset%3)))
 	}
 	want.SnapshotOffset, want.ProducersEnd = noOffset, want.End
 	want.Shared = format.SharedState{
-		TopicID: testTopic, Name: "topic-0", Producers: encodeInlineProducers(table), Closed: sampleManifest(),
+		TopicID: testTopic, Name: "topic-0", Producers: producers.EncodeInline(table), Closed: sampleManifest(),
 		Ranges: format.SharedRanges{
 			{Group: 7, Base: 5, Next: 9, From: 100, To: 500}, {Group: 7, Base: 9, Next: 20, To: 600},
 			{Group: 1 << 40, Base: 80, Next: 90, From: 3000, To: 4000},

@@ -48,9 +48,9 @@ func (l *localLog) matchesFile(b batch.Batch) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	defer h.release()
+	defer h.Release()
 	var head [batch.HeaderSize]byte
-	if n, err := h.file.ReadAt(head[:], l.active.Size); n < len(head) {
+	if n, err := h.File.ReadAt(head[:], l.active.Size); n < len(head) {
 		if err != nil && err != io.EOF {
 			return false, fmt.Errorf("read %s at %d: %w", l.last().Name(), l.active.Size, err)
 		}
@@ -151,10 +151,10 @@ func (s *Segment) shorten(size SegmentPosition) error {
 	if err != nil {
 		return err
 	}
-	defer h.release()
-	err = s.copyTo(h.file, size)
+	defer h.Release()
+	err = s.copyTo(h.File, size)
 	if vfs.IsNoSpace(err) {
-		if err = s.files.whileOwner(func() error { return h.file.Truncate(size) }); err == nil {
+		if err = s.files.whileOwner(func() error { return h.File.Truncate(size) }); err == nil {
 			err = s.sync(h)
 		}
 	}

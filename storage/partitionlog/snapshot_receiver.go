@@ -4,6 +4,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // restore is the receiver's state of a snapshot transfer in progress. It checks the chunks, and changes
@@ -12,10 +13,10 @@ import (
 // Invariant: the batches from header.from up to next have arrived, intact and in order.
 type restore struct {
 	header        header
-	next          protocol.Offset // of the next batch of the source
-	table         []byte          // the received part of the producer snapshot
-	producers     *producerTable  // the whole table; nil until it has come
-	unsyncedBytes int             // bytes appended since the segments were synced
+	next          protocol.Offset  // of the next batch of the source
+	table         []byte           // the received part of the producer snapshot
+	producers     *producers.Table // the whole table; nil until it has come
+	unsyncedBytes int              // bytes appended since the segments were synced
 }
 
 // logEnd describes the end of a log, which the next batch has to continue.
@@ -78,14 +79,14 @@ func (r *restore) takeProducers(body []byte, limit int) error {
 		return snapshotError("it ends at %d instead of %d", r.next, r.header.end)
 	case len(body) == 0 || body[0] > 1:
 		return snapshotError("a part of a producer table that is none")
-	case len(r.table)+len(body) > maxSnapshotBytes:
-		return snapshotError("a producer table of more than %d bytes", maxSnapshotBytes)
+	case len(r.table)+len(body) > producers.MaxSnapshotBytes:
+		return snapshotError("a producer table of more than %d bytes", producers.MaxSnapshotBytes)
 	}
 	r.table = append(r.table, body[1:]...)
 	if body[0] == 0 {
 		return nil
 	}
-	table, err := parseSnapshot(r.table, limit)
+	table, err := producers.ParseSnapshot(r.table, limit)
 	if err != nil {
 		return snapshotError("%v", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -414,19 +415,19 @@ func (r *replica) open(how Mode) error {
 
 // isTable reports whether a table is that of the batches below an offset. Whether those have expired that do so
 // right before the next record is open.
-func (c *cluster) isTable(got *producerTable, end protocol.Offset) bool {
-	t := newProducerTable(c.limit)
+func (c *cluster) isTable(got *producers.Table, end protocol.Offset) bool {
+	t := producers.New(c.limit)
 	for _, one := range c.commands {
 		switch {
 		case one.batches != nil && one.batches[0].BaseOffset() < end:
 			t.Update(one.batches[0])
-		case one.expire != 0 && one.at == end && bytes.Equal(encodeSnapshot(got), encodeSnapshot(t)):
+		case one.expire != 0 && one.at == end && bytes.Equal(producers.EncodeSnapshot(got), producers.EncodeSnapshot(t)):
 			return true
 		case one.expire != 0 && one.at <= end:
 			t.Expire(one.expire)
 		}
 	}
-	return bytes.Equal(encodeSnapshot(got), encodeSnapshot(t))
+	return bytes.Equal(producers.EncodeSnapshot(got), producers.EncodeSnapshot(t))
 }
 
 // least returns what a replica that has applied so many commands must at least have.

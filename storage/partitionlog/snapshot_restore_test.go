@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -59,7 +60,7 @@ func same(t testing.TB, got, want *Log) {
 		t.Fatalf("got %d to %d, epochs %v, behind %v, want %d to %d, %v",
 			g.Start(), g.End(), got.epochs, got.Behind(), w.Start(), w.End(), want.epochs)
 	}
-	if !bytes.Equal(encodeSnapshot(got.producers.table), encodeSnapshot(want.producers.table)) {
+	if !bytes.Equal(producers.EncodeSnapshot(got.producers.table), producers.EncodeSnapshot(want.producers.table)) {
 		t.Error("the producer tables differ")
 	}
 	a, err := readAll(g, g.Start(), 500)

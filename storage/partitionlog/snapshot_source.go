@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // Have returns the request for a snapshot transfer, which another replica passes to OpenSnapshot. It holds
@@ -79,7 +80,7 @@ type SnapshotSource struct {
 	files     *files
 	view      *View // nil once it is closed
 	header    header
-	producers *producerTable
+	producers *producers.Table
 	limit     int             // of a chunk in bytes, unless a single batch is larger
 	next      protocol.Offset // of the next record
 	want      protocol.Offset // of the next batch: below next only if the log start cuts the first one
@@ -136,7 +137,7 @@ func (s *SnapshotSource) Next() ([]byte, error) {
 	case s.next < s.header.end:
 		return s.batches()
 	case !s.encoded:
-		s.table, s.encoded = encodeSnapshot(s.producers), true
+		s.table, s.encoded = producers.EncodeSnapshot(s.producers), true
 		s.producers = nil
 		return s.producersChunk(), nil
 	case len(s.table) > 0:

@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // A log whose history has forked from that of another cluster can give up its end. An open Log never does:
@@ -97,7 +98,7 @@ func Truncated(l *Log, t Truncation) (State, error) {
 		return nil, err
 	}
 	s.ProducersEnd, s.Open, s.SnapshotOffset = s.End, nil, noOffset
-	s.Shared.Producers = encodeInlineProducers(table)
+	s.Shared.Producers = producers.EncodeInline(table)
 	s.Shared.TopicID, s.Shared.Name = l.config.TopicID, path.Base(l.files.dir) // A sorted log stores neither.
 	if err := v.cutRemote(l.files, &s, min(t.stable(), s.End)); err != nil {
 		return nil, err
@@ -151,8 +152,8 @@ func (sp *span) indexBelow(end protocol.Offset) (b format.IndexBuilder, next pro
 	if err != nil {
 		return b, 0, err
 	}
-	defer file.release()
-	r := sp.scan(file.file, format.ScanBufferSize)
+	defer file.Release()
+	r := sp.scan(file.File, format.ScanBufferSize)
 	defer r.Close()
 	err = sp.walk(&r, x.Offsets, entry, func(h *batch.Header, at SegmentPosition) (bool, error) {
 		if h.NextOffset() <= end && at+SegmentPosition(h.Size) > b.Size {
@@ -169,7 +170,7 @@ func (sp *span) indexBelow(end protocol.Offset) (b format.IndexBuilder, next pro
 // producersOfOpen returns the producer table of a log that ends at an offset. To the transactions that the
 // caller knows to be open there, it adds those that have aborted later. So the list may leave out the ones
 // that end in the same way again.
-func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (*producerTable, error) {
+func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (*producers.Table, error) {
 	if end > v.start && end < v.end {
 		open = slices.Clone(open)
 		err := v.eachAborted(end, func() (protocol.Offset, error) { return end, nil },
@@ -178,17 +179,17 @@ func (v *View) producersOfOpen(open []AbortedTransaction, end protocol.Offset) (
 			return nil, err
 		}
 	}
-	table := newProducerTable(math.MaxInt32)
+	table := producers.New(math.MaxInt32)
 	for _, transaction := range open {
 		id, first := transaction.ProducerID, transaction.FirstOffset
-		if first >= end || table.find(id) != nil {
+		if first >= end || table.Find(id) != nil {
 			continue
 		}
-		p := producer{id: id, coordinatorEpoch: -1, txnFirstOffset: first, updated: first}
+		p := producers.Producer{ID: id, CoordinatorEpoch: -1, TxnFirstOffset: first, Updated: first}
 		if b, err := v.ReadBatch(first); err == nil && len(b) > 0 && b.ProducerID() == id { // It may be deleted.
-			p.epoch, p.lastTimestamp = b.ProducerEpoch(), b.MaxTimestamp()
+			p.Epoch, p.LastTimestamp = b.ProducerEpoch(), b.MaxTimestamp()
 		}
-		table.insert(p)
+		table.Insert(p)
 	}
 	return table, nil
 }

@@ -112,8 +112,8 @@ func (sp *span) scanIndexes(interval int) (b format.IndexBuilder, mayAbort bool,
 	if err != nil {
 		return b, false, err
 	}
-	defer file.release()
-	r := sp.scan(file.file, format.ScanBufferSize)
+	defer file.Release()
+	r := sp.scan(file.File, format.ScanBufferSize)
 	defer r.Close()
 	want, ends, skipped := sp.base, false, false
 	for b.Size < sp.size {

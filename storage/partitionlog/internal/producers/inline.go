@@ -1,4 +1,4 @@
-package partitionlog
+package producers
 
 import (
 	"cmp"
@@ -17,25 +17,25 @@ import (
 //	                last sequence - that of the batch before
 
 // sorted returns the producers by ascending id.
-func (t *producerTable) sorted() []*producer {
-	producers := make([]*producer, 0, t.Len())
-	t.each(func(p *producer) { producers = append(producers, p) })
-	slices.SortFunc(producers, func(a, b *producer) int { return cmp.Compare(a.id, b.id) })
+func (t *Table) sorted() []*Producer {
+	producers := make([]*Producer, 0, t.Len())
+	t.Each(func(p *Producer) { producers = append(producers, p) })
+	slices.SortFunc(producers, func(a, b *Producer) int { return cmp.Compare(a.ID, b.ID) })
 	return producers
 }
 
-func encodeInlineProducers(t *producerTable) (data []byte) {
+func EncodeInline(t *Table) (data []byte) {
 	put := func(values ...int64) {
 		for _, value := range values {
 			data = binary.AppendVarint(data, value)
 		}
 	}
 	for _, p := range t.sorted() {
-		put(p.id, int64(p.epoch), int64(p.coordinatorEpoch), p.lastTimestamp, int64(p.txnFirstOffset),
-			int64(p.updated), int64(p.count))
+		put(p.ID, int64(p.Epoch), int64(p.CoordinatorEpoch), p.LastTimestamp, int64(p.TxnFirstOffset),
+			int64(p.Updated), int64(p.Count))
 		sequence := int32(0)
-		for _, m := range p.batches[:p.count] {
-			put(int64(m.LastOffset-p.updated), int64(m.LastOffset-m.BaseOffset), m.Timestamp-p.lastTimestamp,
+		for _, m := range p.Batches[:p.Count] {
+			put(int64(m.LastOffset-p.Updated), int64(m.LastOffset-m.BaseOffset), m.Timestamp-p.LastTimestamp,
 				int64(m.LastSequence-sequence))
 			sequence = m.LastSequence
 		}
@@ -43,25 +43,25 @@ func encodeInlineProducers(t *producerTable) (data []byte) {
 	return data
 }
 
-func parseInlineProducers(data []byte, limit int) (*producerTable, error) {
-	t, d := newProducerTable(limit), format.NewDecoder(data)
+func ParseInline(data []byte, limit int) (*Table, error) {
+	t, d := New(limit), format.NewDecoder(data)
 	for d.Len() > 0 {
-		p := producer{
-			id: d.Varint(), epoch: int16(d.Varint()), coordinatorEpoch: int32(d.Varint()), lastTimestamp: d.Varint(),
-			txnFirstOffset: protocol.Offset(d.Varint()), updated: protocol.Offset(d.Varint()),
+		p := Producer{
+			ID: d.Varint(), Epoch: int16(d.Varint()), CoordinatorEpoch: int32(d.Varint()), LastTimestamp: d.Varint(),
+			TxnFirstOffset: protocol.Offset(d.Varint()), Updated: protocol.Offset(d.Varint()),
 		}
-		var m recentBatch
+		var m Batch
 		for n := d.Varint(); n > 0 && !d.Failed(); n-- {
-			m.LastOffset = p.updated + protocol.Offset(d.Varint())
+			m.LastOffset = p.Updated + protocol.Offset(d.Varint())
 			m.BaseOffset = m.LastOffset - protocol.Offset(d.Varint())
-			m.Timestamp = p.lastTimestamp + d.Varint()
+			m.Timestamp = p.LastTimestamp + d.Varint()
 			m.LastSequence += int32(d.Varint())
 			p.remember(m)
 		}
-		if d.Failed() || t.find(p.id) != nil {
+		if d.Failed() || t.Find(p.ID) != nil {
 			return nil, format.ErrState
 		}
-		t.insert(p)
+		t.Insert(p)
 	}
 	return t, nil
 }

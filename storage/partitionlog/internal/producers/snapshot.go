@@ -1,4 +1,4 @@
-package partitionlog
+package producers
 
 import (
 	"encoding/binary"
@@ -43,14 +43,14 @@ const (
 	snapshotAppendixVersion = 1
 	snapshotBatchSize       = 24
 
-	// maxSnapshotBytes is the largest snapshot that is read: over a million producers.
-	maxSnapshotBytes = 256 << 20
+	// MaxSnapshotBytes is the largest snapshot that is read: over a million producers.
+	MaxSnapshotBytes = 256 << 20
 )
 
 var errSnapshot = errors.New("not a producer snapshot of version 1")
 
-// encodeSnapshot returns the content of a snapshot file.
-func encodeSnapshot(t *producerTable) []byte {
+// EncodeSnapshot returns the content of a snapshot file.
+func EncodeSnapshot(t *Table) []byte {
 	producers := t.sorted()
 	data := make([]byte, 6, snapshotHeaderSize+len(producers)*(snapshotEntrySize+9+2*snapshotBatchSize)+1)
 	binary.BigEndian.PutUint16(data, snapshotVersion)
@@ -66,26 +66,26 @@ func encodeSnapshot(t *producerTable) []byte {
 	return data
 }
 
-func appendSnapshotEntry(data []byte, p *producer) []byte {
-	lastOffset, delta := noOffset, protocol.Offset(0)
-	if p.count > 0 {
-		last := p.batches[p.count-1]
+func appendSnapshotEntry(data []byte, p *Producer) []byte {
+	lastOffset, delta := protocol.NoOffset, protocol.Offset(0)
+	if p.Count > 0 {
+		last := p.Batches[p.Count-1]
 		lastOffset, delta = last.LastOffset, last.LastOffset-last.BaseOffset
 	}
-	data = binary.BigEndian.AppendUint64(data, uint64(p.id))
-	data = binary.BigEndian.AppendUint16(data, uint16(p.epoch))
-	data = binary.BigEndian.AppendUint32(data, uint32(p.lastSequence()))
+	data = binary.BigEndian.AppendUint64(data, uint64(p.ID))
+	data = binary.BigEndian.AppendUint16(data, uint16(p.Epoch))
+	data = binary.BigEndian.AppendUint32(data, uint32(p.LastSequence()))
 	data = binary.BigEndian.AppendUint64(data, uint64(lastOffset))
 	data = binary.BigEndian.AppendUint32(data, uint32(int32(delta)))
-	data = binary.BigEndian.AppendUint64(data, uint64(p.lastTimestamp))
-	data = binary.BigEndian.AppendUint32(data, uint32(p.coordinatorEpoch))
-	return binary.BigEndian.AppendUint64(data, uint64(p.txnFirstOffset))
+	data = binary.BigEndian.AppendUint64(data, uint64(p.LastTimestamp))
+	data = binary.BigEndian.AppendUint32(data, uint32(p.CoordinatorEpoch))
+	return binary.BigEndian.AppendUint64(data, uint64(p.TxnFirstOffset))
 }
 
-func appendSnapshotBatches(data []byte, p *producer) []byte {
-	data = binary.BigEndian.AppendUint64(data, uint64(p.updated))
-	data = append(data, byte(p.count))
-	for _, m := range p.batches[:p.count] {
+func appendSnapshotBatches(data []byte, p *Producer) []byte {
+	data = binary.BigEndian.AppendUint64(data, uint64(p.Updated))
+	data = append(data, byte(p.Count))
+	for _, m := range p.Batches[:p.Count] {
 		data = binary.BigEndian.AppendUint32(data, uint32(m.LastSequence))
 		data = binary.BigEndian.AppendUint64(data, uint64(m.LastOffset))
 		data = binary.BigEndian.AppendUint32(data, uint32(int32(m.LastOffset-m.BaseOffset)))
@@ -94,8 +94,8 @@ func appendSnapshotBatches(data []byte, p *producer) []byte {
 	return data
 }
 
-// parseSnapshot reads what encodeSnapshot or Kafka writes.
-func parseSnapshot(data []byte, limit int) (*producerTable, error) {
+// ParseSnapshot reads what EncodeSnapshot or Kafka writes.
+func ParseSnapshot(data []byte, limit int) (*Table, error) {
 	if len(data) < snapshotHeaderSize || binary.BigEndian.Uint16(data) != snapshotVersion {
 		return nil, errSnapshot
 	}
@@ -107,7 +107,7 @@ func parseSnapshot(data []byte, limit int) (*producerTable, error) {
 	if count > len(data)/snapshotEntrySize {
 		return nil, fmt.Errorf("%w: %d producers in %d bytes", errSnapshot, count, len(data))
 	}
-	producers := make([]producer, count)
+	producers := make([]Producer, count)
 	for i := range producers {
 		producers[i] = parseSnapshotEntry(data)
 		data = data[snapshotEntrySize:]
@@ -115,40 +115,40 @@ func parseSnapshot(data []byte, limit int) (*producerTable, error) {
 	if err := parseSnapshotAppendix(data, producers); err != nil {
 		return nil, err
 	}
-	t := newProducerTable(limit)
+	t := New(limit)
 	for i := range producers {
-		if t.find(producers[i].id) != nil {
-			return nil, fmt.Errorf("%w: producer %d is listed twice", errSnapshot, producers[i].id)
+		if t.Find(producers[i].ID) != nil {
+			return nil, fmt.Errorf("%w: producer %d is listed twice", errSnapshot, producers[i].ID)
 		}
-		t.insert(producers[i])
+		t.Insert(producers[i])
 	}
 	return t, nil
 }
 
-func parseSnapshotEntry(data []byte) producer {
-	p := producer{
-		id:               int64(binary.BigEndian.Uint64(data)),
-		epoch:            int16(binary.BigEndian.Uint16(data[8:])),
-		lastTimestamp:    int64(binary.BigEndian.Uint64(data[26:])),
-		coordinatorEpoch: int32(binary.BigEndian.Uint32(data[34:])),
-		txnFirstOffset:   protocol.Offset(binary.BigEndian.Uint64(data[38:])),
-		updated:          noOffset,
+func parseSnapshotEntry(data []byte) Producer {
+	p := Producer{
+		ID:               int64(binary.BigEndian.Uint64(data)),
+		Epoch:            int16(binary.BigEndian.Uint16(data[8:])),
+		LastTimestamp:    int64(binary.BigEndian.Uint64(data[26:])),
+		CoordinatorEpoch: int32(binary.BigEndian.Uint32(data[34:])),
+		TxnFirstOffset:   protocol.Offset(binary.BigEndian.Uint64(data[38:])),
+		Updated:          protocol.NoOffset,
 	}
 	last := protocol.Offset(binary.BigEndian.Uint64(data[14:]))
 	if last >= 0 {
-		p.updated = last
-		p.remember(recentBatch{
+		p.Updated = last
+		p.remember(Batch{
 			BaseOffset:   last - protocol.Offset(int32(binary.BigEndian.Uint32(data[22:]))),
 			LastOffset:   last,
 			LastSequence: int32(binary.BigEndian.Uint32(data[10:])),
-			Timestamp:    p.lastTimestamp,
+			Timestamp:    p.LastTimestamp,
 		})
 	}
 	return p
 }
 
 // parseSnapshotAppendix fills in the older batches. A file of Kafka's own has no appendix.
-func parseSnapshotAppendix(data []byte, producers []producer) error {
+func parseSnapshotAppendix(data []byte, producers []Producer) error {
 	if len(data) == 0 {
 		return nil
 	}
@@ -161,13 +161,13 @@ func parseSnapshotAppendix(data []byte, producers []producer) error {
 		if len(data) < 9 {
 			return fmt.Errorf("%w: the appendix is cut off", errSnapshot)
 		}
-		p.updated = protocol.Offset(binary.BigEndian.Uint64(data))
+		p.Updated = protocol.Offset(binary.BigEndian.Uint64(data))
 		count := int(data[8])
 		data = data[9:]
 		if count > batchesPerProducer || len(data) < count*snapshotBatchSize {
 			return fmt.Errorf("%w: %d batches of one producer", errSnapshot, count)
 		}
-		p.count = 0
+		p.Count = 0
 		for ; count > 0; count-- {
 			p.remember(parseSnapshotBatch(data))
 			data = data[snapshotBatchSize:]
@@ -179,9 +179,9 @@ func parseSnapshotAppendix(data []byte, producers []producer) error {
 	return nil
 }
 
-func parseSnapshotBatch(data []byte) recentBatch {
+func parseSnapshotBatch(data []byte) Batch {
 	last := protocol.Offset(binary.BigEndian.Uint64(data[4:]))
-	return recentBatch{
+	return Batch{
 		BaseOffset:   last - protocol.Offset(int32(binary.BigEndian.Uint32(data[12:]))),
 		LastOffset:   last,
 		LastSequence: int32(binary.BigEndian.Uint32(data)),

@@ -1,4 +1,4 @@
-package partitionlog
+package producers
 
 import (
 	"encoding/binary"
@@ -10,15 +10,15 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
-// recentBatch has what is needed to recognize a repetition of one of a producer's last batches.
-type recentBatch struct {
+// Batch has what is needed to recognize a repetition of one of a producer's last batches.
+type Batch struct {
 	BaseOffset, LastOffset protocol.Offset
 	LastSequence           int32
 	Timestamp              int64 // MaxTimestamp of the batch
 }
 
-// firstSequence returns the sequence number of the batch's first record.
-func (m *recentBatch) firstSequence() int32 {
+// FirstSequence returns the sequence number of the batch's first record.
+func (m *Batch) FirstSequence() int32 {
 	return int32((int64(m.LastSequence) - int64(m.LastOffset-m.BaseOffset)) & math.MaxInt32)
 }
 
@@ -26,63 +26,63 @@ func (m *recentBatch) firstSequence() int32 {
 // and still be answered a duplicate with its original offset: Kafka's number.
 const batchesPerProducer = 5
 
-// producer is the state of one producer id (KIP-98).
-type producer struct {
-	id               int64
-	epoch            int16
-	count            int8 // of batches
-	coordinatorEpoch int32
-	lastTimestamp    int64
-	txnFirstOffset   protocol.Offset // of the open transaction, noOffset if there is none
-	updated          protocol.Offset // last offset of the producer's last batch or marker
-	batches          [batchesPerProducer]recentBatch
+// Producer is the state of one producer id (KIP-98).
+type Producer struct {
+	ID               int64
+	Epoch            int16
+	Count            int8 // of batches
+	CoordinatorEpoch int32
+	LastTimestamp    int64
+	TxnFirstOffset   protocol.Offset // of the open transaction, protocol.NoOffset if there is none
+	Updated          protocol.Offset // last offset of the producer's last batch or marker
+	Batches          [batchesPerProducer]Batch
 }
 
-// lastSequence returns the sequence number of the last record, NoSequence if no batch of this epoch is
+// LastSequence returns the sequence number of the last record, NoSequence if no batch of this epoch is
 // known.
-func (p *producer) lastSequence() int32 {
-	if p.count == 0 {
+func (p *Producer) LastSequence() int32 {
+	if p.Count == 0 {
 		return batch.NoSequence
 	}
-	return p.batches[p.count-1].LastSequence
+	return p.Batches[p.Count-1].LastSequence
 }
 
 // become fences older epochs: the batches of another epoch no longer count.
-func (p *producer) become(epoch int16) {
-	if p.epoch != epoch {
-		p.epoch, p.count = epoch, 0
+func (p *Producer) become(epoch int16) {
+	if p.Epoch != epoch {
+		p.Epoch, p.Count = epoch, 0
 	}
 }
 
 // remember adds a batch and forgets the oldest beyond the fifth.
-func (p *producer) remember(m recentBatch) {
-	if p.count == batchesPerProducer {
-		copy(p.batches[:], p.batches[1:])
-		p.count--
+func (p *Producer) remember(m Batch) {
+	if p.Count == batchesPerProducer {
+		copy(p.Batches[:], p.Batches[1:])
+		p.Count--
 	}
-	p.batches[p.count] = m
-	p.count++
+	p.Batches[p.Count] = m
+	p.Count++
 }
 
-// producerTable has the producer ids that wrote to a partition. It has one owner; Clone returns an
+// Table has the producer ids that wrote to a partition. It has one owner; Clone returns an
 // independent copy, at the cost of a few bytes for each 16 producers.
 //
 // Invariant: it depends only on the batches and expirations applied to it, so all replicas have the same.
 //
 // It is a hash table of small buckets that clones share until one of them changes a bucket.
-type producerTable struct {
+type Table struct {
 	buckets []*bucket // a power of two
 	count   int
-	limit   int
-	open    format.OpenTransactions
+	Limit   int
+	Open    format.OpenTransactions
 	owner   *ownership // marks the buckets that only this table uses
-	version uint64     // counts changes
+	Version uint64     // counts changes
 }
 
 // bucket holds producers in no order. One whose owner differs from the table's is shared and not changed.
 type bucket struct {
 	owner     *ownership
-	producers []producer
+	producers []Producer
 }
 
 // ownership is an identity; it must not be empty, or different ones could have one address.
@@ -91,13 +91,13 @@ type ownership struct{ _ byte }
 // producersPerBucket is how full buckets get on average before the table grows.
 const producersPerBucket = 16
 
-// newProducerTable returns an empty table that holds at most limit producers.
-func newProducerTable(limit int) *producerTable {
-	return &producerTable{limit: limit, owner: &ownership{}}
+// New returns an empty table that holds at most limit producers.
+func New(limit int) *Table {
+	return &Table{Limit: limit, owner: &ownership{}}
 }
 
 // Clone returns an independent copy of the table.
-func (t *producerTable) Clone() producerTable {
+func (t *Table) Clone() Table {
 	clone := *t
 	clone.buckets = slices.Clone(t.buckets)
 	clone.owner, t.owner = &ownership{}, &ownership{}
@@ -105,20 +105,20 @@ func (t *producerTable) Clone() producerTable {
 }
 
 // Len returns the number of producers.
-func (t *producerTable) Len() int { return t.count }
+func (t *Table) Len() int { return t.count }
 
-func (t *producerTable) hash(id int64) int {
+func (t *Table) hash(id int64) int {
 	return int(uint64(id) * 0x9e3779b97f4a7c15 >> 32 & uint64(len(t.buckets)-1))
 }
 
-// find returns the state of a producer for reading, nil if it is not known.
-func (t *producerTable) find(id int64) *producer {
+// Find returns the state of a producer for reading, nil if it is not known.
+func (t *Table) Find(id int64) *Producer {
 	if t.count == 0 {
 		return nil
 	}
 	b := t.buckets[t.hash(id)]
 	for i := range b.producers {
-		if b.producers[i].id == id {
+		if b.producers[i].ID == id {
 			return &b.producers[i]
 		}
 	}
@@ -126,27 +126,27 @@ func (t *producerTable) find(id int64) *producer {
 }
 
 // Update takes note of an appended batch. Batches without a producer change nothing.
-func (t *producerTable) Update(b batch.Batch) {
+func (t *Table) Update(b batch.Batch) {
 	if !b.HasProducer() {
 		return
 	}
 	p := t.change(b.ProducerID())
 	p.become(b.ProducerEpoch())
-	p.updated = b.LastOffset()
-	p.lastTimestamp = b.MaxTimestamp()
+	p.Updated = b.LastOffset()
+	p.LastTimestamp = b.MaxTimestamp()
 	if b.IsControl() {
-		p.coordinatorEpoch = coordinatorEpoch(b)
-		t.open = t.open.Without(p.id, p.txnFirstOffset)
-		p.txnFirstOffset = noOffset
+		p.CoordinatorEpoch = coordinatorEpoch(b)
+		t.Open = t.Open.Without(p.ID, p.TxnFirstOffset)
+		p.TxnFirstOffset = protocol.NoOffset
 	} else {
-		p.remember(recentBatch{b.BaseOffset(), b.LastOffset(), b.LastSequence(), b.MaxTimestamp()})
-		if b.IsTransactional() && p.txnFirstOffset == noOffset {
-			p.txnFirstOffset = b.BaseOffset()
-			t.open = t.open.With(p.id, p.txnFirstOffset)
+		p.remember(Batch{b.BaseOffset(), b.LastOffset(), b.LastSequence(), b.MaxTimestamp()})
+		if b.IsTransactional() && p.TxnFirstOffset == protocol.NoOffset {
+			p.TxnFirstOffset = b.BaseOffset()
+			t.Open = t.Open.With(p.ID, p.TxnFirstOffset)
 		}
 	}
-	t.version++
-	if t.count > t.limit {
+	t.Version++
+	if t.count > t.Limit {
 		t.evict()
 	}
 }
@@ -164,34 +164,34 @@ func coordinatorEpoch(b batch.Batch) int32 {
 }
 
 // change returns the state of a producer for writing and makes a new one if it is not known.
-func (t *producerTable) change(id int64) *producer {
+func (t *Table) change(id int64) *Producer {
 	b := t.own(id)
 	for i := range b.producers {
-		if b.producers[i].id == id {
+		if b.producers[i].ID == id {
 			return &b.producers[i]
 		}
 	}
-	return t.insert(producer{
-		id: id, epoch: batch.NoProducerEpoch, coordinatorEpoch: -1, lastTimestamp: -1, txnFirstOffset: noOffset,
+	return t.Insert(Producer{
+		ID: id, Epoch: batch.NoProducerEpoch, CoordinatorEpoch: -1, LastTimestamp: -1, TxnFirstOffset: protocol.NoOffset,
 	})
 }
 
-// insert adds a producer that is not in the table.
-func (t *producerTable) insert(p producer) *producer {
-	if p.txnFirstOffset != noOffset {
-		t.open = t.open.With(p.id, p.txnFirstOffset)
+// Insert adds a producer that is not in the table.
+func (t *Table) Insert(p Producer) *Producer {
+	if p.TxnFirstOffset != protocol.NoOffset {
+		t.Open = t.Open.With(p.ID, p.TxnFirstOffset)
 	}
 	if len(t.buckets) > 0 && t.count >= len(t.buckets)*producersPerBucket {
 		t.grow()
 	}
-	b := t.own(p.id)
+	b := t.own(p.ID)
 	b.producers = append(b.producers, p)
 	t.count++
 	return &b.producers[len(b.producers)-1]
 }
 
 // own returns the bucket of a producer after making sure that no clone shares it.
-func (t *producerTable) own(id int64) *bucket {
+func (t *Table) own(id int64) *bucket {
 	if len(t.buckets) == 0 {
 		t.buckets = []*bucket{{owner: t.owner}}
 	}
@@ -203,7 +203,7 @@ func (t *producerTable) own(id int64) *bucket {
 }
 
 // grow doubles the number of buckets.
-func (t *producerTable) grow() {
+func (t *Table) grow() {
 	old := t.buckets
 	t.buckets = make([]*bucket, 2*len(old))
 	for i := range t.buckets {
@@ -211,7 +211,7 @@ func (t *producerTable) grow() {
 	}
 	for _, b := range old {
 		for i := range b.producers {
-			into := t.buckets[t.hash(b.producers[i].id)]
+			into := t.buckets[t.hash(b.producers[i].ID)]
 			into.producers = append(into.producers, b.producers[i])
 		}
 	}
@@ -220,17 +220,17 @@ func (t *producerTable) grow() {
 // Expire forgets the producers whose last record is from before a time (milliseconds since the epoch) and
 // that have no open transaction, and returns how many. The caller decides on the time and sees to it that
 // all replicas apply the same one at the same place in the log.
-func (t *producerTable) Expire(before int64) int {
-	return t.removeIf(func(p *producer) bool { return p.txnFirstOffset == noOffset && p.lastTimestamp < before })
+func (t *Table) Expire(before int64) int {
+	return t.RemoveIf(func(p *Producer) bool { return p.TxnFirstOffset == protocol.NoOffset && p.LastTimestamp < before })
 }
 
 // evict makes space when the table is over its limit: of those without an open transaction, the sixteenth
 // part that was silent longest goes, going by offsets, which all replicas agree on.
-func (t *producerTable) evict() {
+func (t *Table) evict() {
 	updated := make([]protocol.Offset, 0, t.count)
-	t.each(func(p *producer) {
-		if p.txnFirstOffset == noOffset {
-			updated = append(updated, p.updated)
+	t.Each(func(p *Producer) {
+		if p.TxnFirstOffset == protocol.NoOffset {
+			updated = append(updated, p.Updated)
 		}
 	})
 	if len(updated) == 0 {
@@ -238,10 +238,10 @@ func (t *producerTable) evict() {
 	}
 	slices.Sort(updated)
 	threshold := updated[max(1, len(updated)/16)-1]
-	t.removeIf(func(p *producer) bool { return p.txnFirstOffset == noOffset && p.updated <= threshold })
+	t.RemoveIf(func(p *Producer) bool { return p.TxnFirstOffset == protocol.NoOffset && p.Updated <= threshold })
 }
 
-func (t *producerTable) each(fn func(p *producer)) {
+func (t *Table) Each(fn func(p *Producer)) {
 	for _, b := range t.buckets {
 		for i := range b.producers {
 			fn(&b.producers[i])
@@ -249,11 +249,11 @@ func (t *producerTable) each(fn func(p *producer)) {
 	}
 }
 
-// removeIf removes the producers that doomed names.
-func (t *producerTable) removeIf(matches func(p *producer) bool) int {
+// RemoveIf removes the producers that doomed names.
+func (t *Table) RemoveIf(matches func(p *Producer) bool) int {
 	removed := 0
 	for i, b := range t.buckets {
-		var kept []producer
+		var kept []Producer
 		for j := range b.producers {
 			if !matches(&b.producers[j]) {
 				kept = append(kept, b.producers[j])
@@ -266,7 +266,7 @@ func (t *producerTable) removeIf(matches func(p *producer) bool) int {
 	}
 	t.count -= removed
 	if removed > 0 {
-		t.version++
+		t.Version++
 	}
 	return removed
 }
