@@ -25,7 +25,7 @@ type capture struct {
 	wanted    uint64                 // manifestWanted at the time
 	producers *producers.Table
 	inline    bool // the producers go into the State
-	remote    *remoteTable
+	remote    *RemoteTable
 }
 
 // Capture records the current state of the log, which is cheap, and returns a function that makes this state
@@ -52,7 +52,8 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	}
 	l.captures++
 	l.local.shard.recentBytes /= 2
-	c := &capture{files: l.files, number: l.captures, producers: new(l.producers.table.Clone()), remote: l.remote}
+	c := &capture{files: l.files, number: l.captures, remote: l.remote}
+	c.producers = new(l.producers.table.Clone())
 	c.state = format.State{
 		Start: l.start, End: l.end, First: l.local.segments[0].base, Active: l.local.active.IndexBuilder,
 		ProducersEnd: l.producers.end, Epochs: l.epochs, Shared: l.local.captureShared(),
@@ -60,7 +61,7 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	c.inline = l.local.shard.inlinesProducers(c.producers.Len())
 	l.local.shard.countIndex(l.local.active.Bytes())
 	if l.remote != nil {
-		c.state.Remote, c.state.RemoteStart = l.remote.number, l.remote.start
+		c.state.Remote, c.state.RemoteStart = l.remote.Number, l.remote.Start
 		c.state.EvictTo = l.eviction.allowed
 	}
 	if l.Behind() {

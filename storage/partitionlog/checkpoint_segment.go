@@ -80,7 +80,8 @@ func (c *segmentCapture) flush() error {
 		}
 		s.setIndexDurable(c.mark)
 	} else if outdated && c.lazy { // Files that are written later must not contradict the mark until then.
-		if err := errors.Join(s.removeIndexFile(format.SuffixIndex), s.removeIndexFile(format.SuffixTime)); err != nil {
+		err := errors.Join(s.removeIndexFile(format.SuffixIndex), s.removeIndexFile(format.SuffixTime))
+		if err != nil {
 			return err
 		}
 	}

@@ -90,7 +90,8 @@ func (f *files) forgetSwap() error {
 // half-finished swap, the segments would not fit together and be refused. If it is damaged, or missing
 // beside chronik-purged, everything may have been purged.
 func (o *opening) readProgress() (format.CompactionProgress, error) {
-	if o.log.files.marked = o.named[format.NamePurged]; !o.named[format.NameProgress] && !o.named[format.NamePurged] {
+	o.log.files.marked = o.named[format.NamePurged]
+	if !o.named[format.NameProgress] && !o.named[format.NamePurged] {
 		return format.CompactionProgress{}, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(format.NameProgress), format.MaxProgressBytes)
@@ -168,7 +169,7 @@ func (o *opening) finishSwap() (*format.ManifestEntry, error) {
 
 // keepSwap adds a completed swap to the manifest and writes that: the one on disk may still name the old
 // segments, and the next compaction takes the swap off the record.
-func (o *opening) keepSwap(manifest map[protocol.Offset]*format.ManifestEntry, fresh *format.ManifestEntry) error {
+func (o *opening) keepSwap(manifest closedSegments, fresh *format.ManifestEntry) error {
 	manifest[fresh.Base] = fresh
 	var entries []format.ManifestEntry
 	for _, base := range slices.Sorted(maps.Keys(manifest)) {

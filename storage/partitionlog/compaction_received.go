@@ -1,8 +1,6 @@
 package partitionlog
 
 import (
-	"encoding/binary"
-
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -41,7 +39,8 @@ func (f *files) writeReceived(end protocol.Offset) error {
 	f.noting.Lock()
 	defer f.noting.Unlock()
 	f.received.Store(int64(end))
-	err := f.replaceDurably(format.NamePurged, format.WithChecksum(binary.AppendUvarint([]byte{receivedVersion}, uint64(end))))
+	data := format.WithChecksum(format.AppendUvarints([]byte{receivedVersion}, end))
+	err := f.replaceDurably(format.NamePurged, data)
 	f.marked = f.marked || err == nil
 	return err
 }

@@ -50,7 +50,8 @@ func (g *cleaning) complete() error {
 	f, base := g.compaction.log.files, g.old[0].base
 	contents := map[string][]byte{format.SuffixIndex: g.index.Offsets, format.SuffixTime: g.index.Times}
 	if g.aborts {
-		contents[format.SuffixTxn] = g.index.Aborted // even if none is left: the file of the old segment must not stay
+		// The file is written even if no entry is left, since that of the old segment must not stay.
+		contents[format.SuffixTxn] = g.index.Aborted
 	}
 	for _, suffix := range slices.Sorted(maps.Keys(contents)) {
 		var file vfs.File

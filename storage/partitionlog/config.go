@@ -85,11 +85,11 @@ const defaultMaxProducers = 100_000
 
 // DefaultConfig returns Kafka's defaults: segments of 1 GiB or a week, seven days of retention.
 func DefaultConfig() Config {
-	return withDefaults(Config{RetentionBytes: -1, RetentionMs: defaultSegmentMs})
+	return WithDefaults(Config{RetentionBytes: -1, RetentionMs: defaultSegmentMs})
 }
 
-// withDefaults fills in the defaults and limits values that the file formats cannot hold.
-func withDefaults(c Config) Config {
+// WithDefaults fills in the defaults and limits values that the file formats cannot hold.
+func WithDefaults(c Config) Config {
 	if c.SegmentBytes <= 0 {
 		c.SegmentBytes = defaultSegmentBytes
 	}

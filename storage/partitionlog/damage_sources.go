@@ -47,7 +47,7 @@ func regionBytes(region Region, err error) ([]byte, error) {
 }
 
 // InBucket reports whether any of the wanted batches were uploaded.
-func (r *Repair) InBucket() bool { return len(r.log.View().remote.between(r.start, r.extent.Next)) > 0 }
+func (r *Repair) InBucket() bool { return len(r.log.View().remote.Between(r.start, r.extent.Next)) > 0 }
 
 // ReadBucket returns about maxBytes of the wanted batches, or a *NotCachedError while they are downloaded.
 func (r *Repair) ReadBucket(maxBytes int) (Copy, error) {
@@ -94,7 +94,7 @@ func (r *Repair) ReadOwn(maxBytes int) Copy {
 // as that of its content. Then the copy has the bytes that were there.
 func (r *Repair) matchesDamaged(h *batch.Header) (matches bool) {
 	r.scanDamaged(func(_ *span, scan *format.Scanner, at SegmentPosition) {
-		stored, err := scan.Bytes(at+format.CrcStart-4, 4)
+		stored, err := scan.Bytes(at+format.CRCStart-4, 4)
 		if matches = err == nil && binary.BigEndian.Uint32(stored) == h.CRC; !matches {
 			computed, err := scan.CRC(at, h.Size)
 			matches = err == nil && computed == h.CRC

@@ -146,7 +146,8 @@ func (r *Repair) nextBytes(at SegmentPosition) ([]byte, error) {
 	data := make([]byte, room/count)
 	copy(data, batch.Filler(base, r.padded-1, r.log.View().epochs.At(r.start)))
 	binary.BigEndian.PutUint32(data[batch.Overhead-4:], uint32(len(data)-batch.Overhead))
-	binary.BigEndian.PutUint32(data[format.CrcStart-4:], crc32.Checksum(data[format.CrcStart:], format.Castagnoli))
+	crc := crc32.Checksum(data[format.CRCStart:], format.Castagnoli)
+	binary.BigEndian.PutUint32(data[format.CRCStart-4:], crc)
 	return data, nil
 }
 

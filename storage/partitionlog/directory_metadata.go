@@ -26,7 +26,7 @@ func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
 				return nil
 			}
 			return foreign("directory %s belongs to another topic: its id is %s, want %s; move it away to go on",
-				f.dir, format.TopicIDEncoding.EncodeToString(found[:]), format.TopicIDEncoding.EncodeToString(topicID[:]))
+				f.dir, format.TopicIDText(found), format.TopicIDText(topicID))
 		}
 	} else if err != nil && !vfs.IsNotExist(err) && !(checkpointed && isLost(err)) {
 		return err

@@ -99,7 +99,7 @@ func removeDirectory(fs vfs.FS, dir string) error {
 	}
 	foreign := false
 	for _, name := range names {
-		if !isOurs(name) {
+		if !format.IsOurs(name) {
 			foreign = true
 			continue
 		}
@@ -111,13 +111,4 @@ func removeDirectory(fs vfs.FS, dir string) error {
 		return nil
 	}
 	return fs.Remove(dir)
-}
-
-func isOurs(name string) bool {
-	if name == format.NameEpochs || name == format.NameMetadata || name == format.NameManifest || name == format.NameProgress ||
-		name == format.NamePurged || name == format.NameGivenUp || format.IsTemporary(name) {
-		return true
-	}
-	_, _, ok := format.ParseName(name)
-	return ok
 }

@@ -66,7 +66,7 @@ func Strays(fs vfs.FS, dir string) (int, error) {
 
 // Exists reports whether there is a log at dir, or a future log that is about to replace it.
 func Exists(fs vfs.FS, dir string) (bool, error) {
-	for _, name := range []string{dir, format.SiblingDir(dir, format.FutureSuffixes[0]), format.SiblingDir(dir, format.FutureSuffixes[1])} {
+	for _, name := range []string{dir, format.FutureID(1).Dir(dir), format.FutureID(2).Dir(dir)} {
 		if _, err := fs.Stat(name); err == nil {
 			return true, nil
 		} else if !vfs.IsNotExist(err) {

@@ -87,7 +87,8 @@ func (s *Segment) loadErased() (*format.Erasure, batch.Batch, error) {
 		return nil, nil, errReplaced
 	case stored == current:
 		again, cut := *stored, stored.Cut // A repair may bring the deleted records of the batch back.
-		again.Wiped = format.Boundary{Offset: min(again.Wiped.Offset, cut.Offset), Position: min(again.Wiped.Position, cut.Position)}
+		again.Wiped.Offset = min(again.Wiped.Offset, cut.Offset)
+		again.Wiped.Position = min(again.Wiped.Position, cut.Position)
 		again.Pending = true
 		current = &format.Erasure{Start: cut.Offset, Cut: cut, End: cut, Wiped: again.Wiped, Unreadable: &again}
 		s.setErased(current)
@@ -129,7 +130,8 @@ func (o *opening) loadErasures() error {
 func (o *opening) removeUnfinished() {
 	f := o.log.files
 	for _, name := range slices.Sorted(maps.Keys(o.named)) {
-		copied := strings.HasSuffix(name, format.SuffixCleaned) || strings.HasSuffix(name, format.SuffixErased+format.SuffixTemp)
+		copied := strings.HasSuffix(name, format.SuffixCleaned) ||
+			strings.HasSuffix(name, format.SuffixErased+format.SuffixTemp)
 		if copied && format.IsTemporary(name) && f.forgetSwap() == nil {
 			_ = f.fs.Remove(f.path(name))
 		}

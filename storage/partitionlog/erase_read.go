@@ -141,7 +141,9 @@ func (s *Segment) inHole(position SegmentPosition) bool {
 
 // holeHeader returns one header for the rest of the hole, so that walks step over it. Except for its base
 // offset and its size, it is that of the cut batch, which is verified on the way.
-func (sp *span) holeHeader(r *format.Scanner, at SegmentPosition, want protocol.Offset) (h batch.Header, err error) {
+func (sp *span) holeHeader(
+	r *format.Scanner, at SegmentPosition, want protocol.Offset,
+) (h batch.Header, err error) {
 	hole, rest := sp.erased.Load(), batch.Batch(nil)
 	if r.Unreadable = nil; !r.HeadersOnly {
 		if hole, rest, err = sp.loadErased(); err != nil {

@@ -44,7 +44,9 @@ func NewHandleCache(openFiles int, indexBytes int64) *HandleCache {
 	if indexBytes <= 0 {
 		indexBytes = DefaultIndexBytes
 	}
-	return &HandleCache{files: filecache.Pool{Limit: int64(openFiles)}, indexes: filecache.Pool{Limit: indexBytes}}
+	c := new(HandleCache)
+	c.files.Limit, c.indexes.Limit = int64(openFiles), indexBytes
+	return c
 }
 
 // Split gives away equal shares of the limits to so many further caches, before the cache is used. Each disk

@@ -46,7 +46,7 @@ func (o *opening) doubtGivenUp() {
 // loadGivenUp closes the listed ranges to readers.
 func (o *opening) loadGivenUp() {
 	if f := o.log.files; f.shared != nil && o.named[format.NameGivenUp] {
-		f.setGivenUp(format.ReadGivenUp(f.fs, f.path(format.NameGivenUp), format.OffsetRange{Base: o.state.Start, Next: o.state.End}))
+		f.setGivenUp(format.ReadGivenUp(f.fs, f.path(format.NameGivenUp), &o.state))
 	}
 }
 

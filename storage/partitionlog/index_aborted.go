@@ -123,7 +123,8 @@ func (sp *span) storedAborted() (format.AbortedIndex, bool) {
 			return nil, false
 		}
 	}
-	return sp.readIndex(format.IndexFile{Suffix: format.SuffixTxn, Size: int(mark.AbortedEntries) * format.AbortedEntrySize, CRC: mark.AbortedCRC})
+	files := mark.Files()
+	return sp.readIndex(files[len(files)-1])
 }
 
 // scanAborted finds the entries of the segment out of the log itself. A transaction may have begun in an

@@ -28,7 +28,8 @@ func (sp *span) indexes() (format.Indexes, error) {
 func (sp *span) summary() (format.SealedInfo, error) {
 	if sp.active {
 		a := &sp.view.active
-		return format.SealedInfo{Size: a.size, MaxTimestamp: a.maxTimestamp, MaxOffset: a.maxOffset, Known: true}, nil
+		info := format.SealedInfo{Size: a.size, MaxTimestamp: a.maxTimestamp, MaxOffset: a.maxOffset, Known: true}
+		return info, nil
 	}
 	if info := sp.info.Load(); info.Known {
 		return *info, nil

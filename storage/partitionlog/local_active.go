@@ -44,7 +44,7 @@ func (a *activeSegment) load(sp span, interval int) error {
 			return err
 		}
 		// Clipped slices make the first append copy: the loaded index is shared with readers.
-		a.Indexes = format.Indexes{Offsets: slices.Clip(x.Offsets), Times: slices.Clip(x.Times), Aborted: slices.Clip(x.Aborted)}
+		a.Offsets, a.Times, a.Aborted = slices.Clip(x.Offsets), slices.Clip(x.Times), slices.Clip(x.Aborted)
 		if x.sinceEntry >= 0 {
 			a.Current, a.SinceEntry = x.Mark(), x.sinceEntry
 		}

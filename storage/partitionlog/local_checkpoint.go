@@ -50,11 +50,17 @@ func (l *localLog) captureManifest(c *capture) {
 func (l *localLog) manifest() []format.ManifestEntry {
 	entries := make([]format.ManifestEntry, 0, len(l.segments))
 	for i, s := range l.segments[:len(l.segments)-1] {
-		if info := s.info.Load(); info.Known && len(s.sharedRanges()) == 0 {
-			entries = append(entries, format.ManifestEntry{Base: s.base, End: l.segments[i+1].base, SealedInfo: *info})
+		if s.info.Load().Known && len(s.sharedRanges()) == 0 {
+			entries = append(entries, l.closedEntry(i))
 		}
 	}
 	return entries
+}
+
+// closedEntry describes the closed segment with the number i.
+func (l *localLog) closedEntry(i int) format.ManifestEntry {
+	s := l.segments[i]
+	return format.ManifestEntry{Base: s.base, End: l.segments[i+1].base, SealedInfo: *s.info.Load()}
 }
 
 // flushManifest makes the manifest and all names durable. The caller holds the locks of derivedFile.rewrite.
@@ -74,8 +80,8 @@ func (l *localLog) captureShared() format.SharedState {
 	for i, s := range l.segments {
 		ranges := s.sharedRanges()
 		state.Ranges = append(state.Ranges, ranges...)
-		if info := s.info.Load(); info != nil && len(ranges) > 0 {
-			state.Closed = append(state.Closed, format.ManifestEntry{Base: s.base, End: l.segments[i+1].base, SealedInfo: *info})
+		if s.info.Load() != nil && len(ranges) > 0 {
+			state.Closed = append(state.Closed, l.closedEntry(i))
 		}
 	}
 	return state

@@ -32,7 +32,8 @@ func (l *localLog) leaveShared(b batch.Batch, compact bool) bool {
 	}
 	s, from := l.last(), l.active.Size
 	s.setSharedRanges(s.sharedRanges().With(format.SharedRange{
-		Group: l.shard.group, Base: found.Base, Next: found.Next, From: from, To: from + SegmentPosition(len(b)), At: found.At,
+		Group: l.shard.group, Base: found.Base, Next: found.Next,
+		From: from, To: from + SegmentPosition(len(b)), At: found.At,
 	}))
 	return true
 }

@@ -32,7 +32,7 @@ type Log struct {
 
 	local     localLog
 	producers producerTracker
-	remote    *remoteTable // what is in a bucket
+	remote    *RemoteTable // what is in a bucket
 	eviction  eviction
 	deadline  compactionDeadline
 	limits    compactionLimits
@@ -79,7 +79,7 @@ func (l *Log) Reconfigure(c Config) error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	c = withDefaults(c)
+	c = WithDefaults(c)
 	c.TopicID, c.Handles, c.shared, c.group = l.config.TopicID, l.config.Handles, l.config.shared, l.config.group
 	c.Topic, c.Partition, c.Cache = l.config.Topic, l.config.Partition, l.config.Cache
 	l.config = c

@@ -151,7 +151,7 @@ func TestRollsWhereRelativeOffsetsEnd(t *testing.T) {
 }
 
 func TestJitterSpreadsRollsAndIsTheSameAgain(t *testing.T) {
-	c := withDefaults(Config{SegmentMs: 1000, SegmentJitterMs: 300})
+	c := WithDefaults(Config{SegmentMs: 1000, SegmentJitterMs: 300})
 	seen := map[int64]bool{}
 	for base := protocol.Offset(0); base < 100; base++ {
 		after := c.rollAfterMs(base)

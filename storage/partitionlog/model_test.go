@@ -67,7 +67,7 @@ type world struct {
 func runModel(t *testing.T, seed uint64) error {
 	w := &world{rng: rand.New(rand.NewPCG(seed, 1)), fs: newMem(t), now: 1000}
 	w.config = w.randomConfig()
-	w.producers = producers.New(withDefaults(w.config).MaxProducers)
+	w.producers = producers.New(WithDefaults(w.config).MaxProducers)
 	var err error
 	if w.log, err = Open(w.disk(), testDir, w.config, nil, Boot); err != nil {
 		return err

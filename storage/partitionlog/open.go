@@ -25,7 +25,7 @@ import (
 // together with the manifest; a directory of another topic; an existing log for which there is no state,
 // because that means that the write-ahead log was lost.
 func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
-	c = withDefaults(c)
+	c = WithDefaults(c)
 	if c.Handles == nil {
 		c.Handles = NewHandleCache(0, 0)
 	}
@@ -239,7 +239,7 @@ func (o *opening) openSealed() error {
 }
 
 // chainSealed follows the closed segments by the manifest, and by the names of the files where it is lost.
-func (o *opening) chainSealed(manifest map[protocol.Offset]*format.ManifestEntry) error {
+func (o *opening) chainSealed(manifest closedSegments) error {
 	active := o.state.Active.Base
 	for base := o.state.First; base < active; {
 		segment, end, err := o.sealedSegment(base, manifest[base])
@@ -268,7 +268,7 @@ func (o *opening) chainSealed(manifest map[protocol.Offset]*format.ManifestEntry
 }
 
 func (o *opening) missing(base protocol.Offset) error {
-	return &CorruptError{File: o.log.files.path(format.FileName(base, format.SuffixLog)), Reason: "it is missing"}
+	return &CorruptError{File: format.LogPath(o.log.files.dir, base), Reason: "it is missing"}
 }
 
 // sealedSegment returns a closed segment and the offset after it, noOffset if the manifest does not know.
@@ -304,10 +304,13 @@ func (o *opening) sealedSegment(
 	return s, end, nil
 }
 
+// closedSegments has the entries of a manifest by their base offsets.
+type closedSegments = map[protocol.Offset]*format.ManifestEntry
+
 // readManifest returns the entries of the manifest by base offset. One that is missing or damaged only costs
 // scans later. One that cannot be opened for want of descriptors is neither.
-func (o *opening) readManifest() (map[protocol.Offset]*format.ManifestEntry, error) {
-	known := map[protocol.Offset]*format.ManifestEntry{}
+func (o *opening) readManifest() (closedSegments, error) {
+	known := closedSegments{}
 	if !o.named[format.NameManifest] {
 		return known, nil
 	}

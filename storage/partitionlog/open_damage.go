@@ -70,7 +70,8 @@ func (o *opening) repairDerivedFiles() error {
 		return nil
 	}
 	if slices.ContainsFunc(o.short, func(short shortFile) bool { return short.segment != o.log.local.last() }) {
-		return &CorruptError{File: f.path(format.NameProgress), Reason: "it may have named an unfinished segment swap"}
+		name := f.path(format.NameProgress)
+		return &CorruptError{File: name, Reason: "it may have named an unfinished segment swap"}
 	}
 	_ = f.rewriteProgress() // After a failure, the next Open finds it damaged again.
 	return nil

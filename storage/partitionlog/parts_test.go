@@ -56,7 +56,7 @@ func TestLocalLogReplacesSegmentsWithoutChangingAView(t *testing.T) {
 }
 
 func TestReplayOverridesTheSegmentSize(t *testing.T) {
-	l, config := newLocal(t, 0), withDefaults(Config{SegmentBytes: 1})
+	l, config := newLocal(t, 0), WithDefaults(Config{SegmentBytes: 1})
 	l.add(batchOf(0, 1, 10), 100)
 	if !l.shouldRoll(batchOf(1, 1, 10), &config) {
 		t.Error("a full segment goes on")

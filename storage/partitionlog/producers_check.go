@@ -59,7 +59,7 @@ func (t *Producers) Check(b batch.Batch) (duplicateOf *BatchMeta, err error) {
 	if duplicateOf != nil || err != nil {
 		return duplicateOf, err
 	}
-	if p := t.table.Find(id); p != nil && p.TxnFirstOffset != noOffset && !b.IsTransactional() {
+	if p := t.table.Find(id); p != nil && p.InTransaction() && !b.IsTransactional() {
 		return nil, protocol.Errorf(protocol.InvalidTxnState,
 			"producer %d has an open transaction, which the batch is not part of", id)
 	}
@@ -138,7 +138,7 @@ func (t *Producers) CheckMarker(m TransactionMarker) error {
 	if p == nil {
 		return nil
 	}
-	if m.Version >= 2 && m.ProducerEpoch == p.Epoch && p.TxnFirstOffset != protocol.NoOffset {
+	if m.Version >= 2 && m.ProducerEpoch == p.Epoch && p.InTransaction() {
 		return protocol.Errorf(protocol.InvalidProducerEpoch,
 			"epoch of producer %d is %d, with which it writes the open transaction; its marker has a later one",
 			m.ProducerID, m.ProducerEpoch)
@@ -154,7 +154,7 @@ func (t *Producers) CheckMarker(m TransactionMarker) error {
 // InTransaction reports whether a producer has an open transaction of this epoch.
 func (t *Producers) InTransaction(id int64, epoch int16) bool {
 	p := t.table.Find(id)
-	return p != nil && p.TxnFirstOffset != protocol.NoOffset && p.Epoch == epoch
+	return p != nil && p.InTransaction() && p.Epoch == epoch
 }
 
 // Full reports whether so many transactions are open that no other one may begin: open ones are never

@@ -59,7 +59,7 @@ func (s *batchStream) accepts(data []byte) bool {
 			if s.seen, data = s.seen+n, data[n:]; s.seen < batch.HeaderSize {
 				break
 			}
-			s.crc = crc32.Checksum(s.header[format.CrcStart:], format.Castagnoli)
+			s.crc = crc32.Checksum(s.header[format.CRCStart:], format.Castagnoli)
 		}
 		h, ok := batch.PeekHeader(s.header[:])
 		if !ok || h.BaseOffset != s.next {

@@ -72,7 +72,7 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 	if c.Number <= l.remote.count() {
 		return nil
 	}
-	next := remoteTable{start: l.start, end: l.start}
+	next := RemoteTable{Start: l.start, End: l.start}
 	if l.remote != nil {
 		next = *l.remote
 	}
@@ -84,11 +84,11 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 			return err
 		}
 		l.eviction = eviction{}
-		next.start, next.end, next.segments, next.epochs = l.start, l.start, nil, nil
+		next.Start, next.End, next.segments, next.epochs = l.start, l.start, nil, nil
 	case RemoteAdopt:
 		next.adopt(c, l.end)
 	}
-	next.number, next.version, next.bytes = c.Number, c.Version, bytesOf(next.segments)
+	next.Number, next.version, next.bytes = c.Number, c.Version, bytesOf(next.segments)
 	l.remote = &next
 	if c.Kind == RemoteAdopt {
 		if err := l.advanceStart(l.end); err != nil {
@@ -102,24 +102,24 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 // add adds a segment of the log that v shows, if it continues the table. Every segment that the leader has
 // proposed does, except after an unclean recovery, where the new Raft group applies entries that may never
 // have been committed.
-func (t *remoteTable) add(s RemoteSegment, v *View) {
-	if t.end < v.start { // nothing can close that gap
-		t.start, t.end, t.segments = v.start, v.start, nil
+func (t *RemoteTable) add(s RemoteSegment, v *View) {
+	if t.End < v.start { // nothing can close that gap
+		t.Start, t.End, t.segments = v.start, v.start, nil
 	}
-	if s.Base > t.end || s.End <= t.end || s.End > v.end {
+	if s.Base > t.End || s.End <= t.End || s.End > v.end {
 		return
 	}
-	t.segments, t.end = append(slices.Clip(t.segments), s), s.End
+	t.segments, t.End = append(slices.Clip(t.segments), s), s.End
 	t.epochs, t.firstGroup = v.history(), cmp.Or(t.firstGroup, s.Group)
 }
 
 // adopt makes a table of the segments of another cluster, for a log that ends at end.
-func (t *remoteTable) adopt(c *RemoteChange, end protocol.Offset) {
-	*t = remoteTable{end: end, restored: true, adoptedEnd: end, segments: c.Segments}
+func (t *RemoteTable) adopt(c *RemoteChange, end protocol.Offset) {
+	*t = RemoteTable{End: end, restored: true, adoptedEnd: end, segments: c.Segments}
 	t.segments = t.segments[:t.reaching(end)]
 	t.segments = t.segments[t.reaching(c.Offset):]
-	if t.start = end; len(t.segments) > 0 {
-		t.start = max(c.Offset, t.segments[0].Base)
-		t.epochs = format.Epochs{{Epoch: 0, Start: t.start}}
+	if t.Start = end; len(t.segments) > 0 {
+		t.Start = max(c.Offset, t.segments[0].Base)
+		t.epochs = format.Epochs{{Epoch: 0, Start: t.Start}}
 	}
 }

@@ -33,7 +33,7 @@ func (v *View) EvictionOffset() protocol.Offset { return max(v.start, v.eviction
 func (v *View) Unconfirmed(below protocol.Offset, limit int) (segments []RemoteSegment) {
 	candidates := v.eviction.offered
 	if n := len(candidates); n == 0 || candidates[n-1].End <= v.start {
-		candidates = v.remote.between(v.start, below)
+		candidates = v.remote.Between(v.start, below)
 	}
 	for _, s := range candidates {
 		if len(segments) == limit {
@@ -51,8 +51,8 @@ func (v *View) ConfirmedEnd() protocol.Offset {
 	return v.eviction.confirmedEnd(v.remote, v.start, v.end)
 }
 
-func (e *eviction) confirmedEnd(t *remoteTable, from, to protocol.Offset) protocol.Offset {
-	for _, s := range t.between(from, to) {
+func (e *eviction) confirmedEnd(t *RemoteTable, from, to protocol.Offset) protocol.Offset {
+	for _, s := range t.Between(from, to) {
 		if !e.confirmed[s.RemoteID] {
 			break
 		}
@@ -84,7 +84,7 @@ func (l *Log) ConfirmRemote(segments []RemoteSegment) error {
 func (l *Log) evict(to protocol.Offset) error {
 	e := &l.eviction
 	if l.remote != nil {
-		e.allowed = max(e.allowed, min(to, l.remote.end, l.end))
+		e.allowed = max(e.allowed, min(to, l.remote.End, l.end))
 	}
 	if err := l.advanceStart(e.confirmedEnd(l.remote, l.start, e.allowed)); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (l *Log) evict(to protocol.Offset) error {
 // checkReplaceable rejects a snapshot transfer that would replace local records by remote segments which this
 // replica has not confirmed. The transfer is retried, and Unconfirmed returns the segments meanwhile.
 func (l *Log) checkReplaceable(h *header) error {
-	needed := h.remote.between(max(l.start, h.deletedBelow()), min(l.end, h.start))
+	needed := h.remote.Between(max(l.start, h.deletedBelow()), min(l.end, h.start))
 	for _, s := range needed {
 		if !l.eviction.confirmed[s.RemoteID] {
 			l.eviction.offered = needed
@@ -111,8 +111,8 @@ func (l *Log) checkReplaceable(h *header) error {
 // deletedBelow returns the offset below which a replica has no local records worth keeping: they are deleted,
 // or are the fillers of an adoption.
 func (h *header) deletedBelow() protocol.Offset {
-	if h.remote == nil || h.remote.end < h.start {
+	if h.remote == nil || h.remote.End < h.start {
 		return h.start
 	}
-	return min(h.start, max(h.remote.start, h.remote.adoptedEnd))
+	return min(h.start, max(h.remote.Start, h.remote.adoptedEnd))
 }

@@ -45,7 +45,7 @@ func (r *RemoteFetch) SameAs(other *RemoteFetch) bool { return r.key == other.ke
 
 // NeededBy reports whether a view of the partition still has the records that the fetch is about.
 func (r *RemoteFetch) NeededBy(v *View) bool {
-	segments := v.remote.between(r.key.End-1, r.key.End)
+	segments := v.remote.Between(r.key.End-1, r.key.End)
 	return len(segments) > 0 && segments[0].RemoteID == r.key.RemoteID && (r.Index() || r.part.end > v.Start())
 }
 

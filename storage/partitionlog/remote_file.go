@@ -15,15 +15,15 @@ import (
 //	CRC-32C   uint32   of everything before
 const (
 	remoteVersion = 1
-	// maxRemoteBytes is the largest such file that is read: ten million segments.
-	maxRemoteBytes = 256 << 20
+	// MaxRemoteBytes is the largest such file that is read: ten million segments.
+	MaxRemoteBytes = 256 << 20
 )
 
-// file returns the content of the file of a table.
-func (t *remoteTable) file() []byte { return format.WithChecksum(t.encode([]byte{remoteVersion})) }
+// File returns the content of the file of a table.
+func (t *RemoteTable) File() []byte { return format.WithChecksum(t.encode([]byte{remoteVersion})) }
 
-// parseRemoteFile reads what file writes. It returns nil if that is damaged.
-func parseRemoteFile(data []byte) *remoteTable {
+// ParseRemoteFile reads what file writes. It returns nil if that is damaged.
+func ParseRemoteFile(data []byte) *RemoteTable {
 	d := format.Checked(data, remoteVersion)
 	if table := decodeTable(&d); d.Done() {
 		return table
@@ -33,11 +33,11 @@ func parseRemoteFile(data []byte) *remoteTable {
 
 // writeRemote writes the captured table unless its file is durable already.
 func (c *capture) writeRemote() error {
-	if c.remote == nil || c.files.remoteDurable.Load() == c.remote.number {
+	if c.remote == nil || c.files.remoteDurable.Load() == c.remote.Number {
 		return nil
 	}
-	c.files.note(&c.files.remotes, protocol.Offset(c.remote.number))
-	return c.files.replace(format.RemoteName(c.remote.number), c.remote.file(), true)
+	c.files.note(&c.files.remotes, protocol.Offset(c.remote.Number))
+	return c.files.replace(format.RemoteName(c.remote.Number), c.remote.File(), true)
 }
 
 // loadRemote reads the table that the state names.
@@ -47,29 +47,29 @@ func (o *opening) loadRemote() error {
 		return nil
 	}
 	name := l.files.path(format.RemoteName(number))
-	data, err := vfs.ReadFile(l.files.fs, name, maxRemoteBytes)
+	data, err := vfs.ReadFile(l.files.fs, name, MaxRemoteBytes)
 	if err != nil {
 		return requiredFileError(name, err)
 	}
-	table := parseRemoteFile(data)
-	if table == nil || table.number != number {
+	table := ParseRemoteFile(data)
+	if table == nil || table.Number != number {
 		return &CorruptError{File: name, Reason: "it is no table of remote segments"}
 	}
-	l.remote = table.from(o.state.RemoteStart)
+	l.remote = table.From(o.state.RemoteStart)
 	l.eviction.allowed = o.state.EvictTo
 	l.files.remoteDurable.Store(number)
 	return nil
 }
 
-// recoverRemoteTable replaces a lost table by the segments that the bucket has, if they reach the local part
+// RecoverRemoteTable replaces a lost table by the segments that the bucket has, if they reach the local part
 // of the log.
-func recoverRemoteTable(number uint64, listed []RemoteSegment, start, local protocol.Offset) *remoteTable {
-	t := &remoteTable{number: number, start: local, end: local}
+func RecoverRemoteTable(number uint64, listed []RemoteSegment, start, local protocol.Offset) *RemoteTable {
+	t := &RemoteTable{Number: number, Start: local, End: local}
 	if n := len(listed); n > 0 && listed[n-1].End >= local {
-		t.start, t.end = max(start, listed[0].Base), listed[n-1].End
+		t.Start, t.End = max(start, listed[0].Base), listed[n-1].End
 		t.segments, t.firstGroup, t.bytes = listed, listed[0].Group, bytesOf(listed)
 		// The leader epochs of the evicted records are lost, as those of adopted segments are.
-		t.adoptedEnd, t.epochs = local, format.Epochs{{Epoch: 0, Start: t.start}}
+		t.adoptedEnd, t.epochs = local, format.Epochs{{Epoch: 0, Start: t.Start}}
 	}
 	return t
 }

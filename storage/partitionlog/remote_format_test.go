@@ -37,11 +37,11 @@ func TestTheFirstFormatsOfRemoteSegmentsAreRead(t *testing.T) {
 		}
 	}
 
-	table := &remoteTable{
-		number: 4, version: 55, start: 10, end: 300, firstGroup: 3, restored: true, adoptedEnd: 100,
+	table := &RemoteTable{
+		Number: 4, version: 55, Start: 10, End: 300, firstGroup: 3, restored: true, adoptedEnd: 100,
 		segments: segments, epochs: format.Epochs{{Epoch: 0, Start: 10}, {Epoch: 2, Start: 100}}, bytes: 14000,
 	}
-	d := format.Checked(bytesOf(firstTable, table.file()), remoteVersion)
+	d := format.Checked(bytesOf(firstTable, table.File()), remoteVersion)
 	read := decodeTable(&d)
 	want(read, table, d.Failed())
 

@@ -20,7 +20,7 @@ func retryIfEvicted(err error) error {
 
 // remoteReader finds the parts of a view's remote segments.
 type remoteReader struct {
-	table  *remoteTable
+	table  *RemoteTable
 	origin Origin
 	cache  *PartCache
 	cold   []RemoteSegment
@@ -45,7 +45,7 @@ func (r *remoteReader) part(x *remoteIndex, i int, prefetch bool, ahead int) (ca
 	p := x.parts[i]
 	return r.cache.get(&RemoteFetch{
 		Position: p.position, Bytes: p.bytes, key: partKey{r.origin, x.segment.RemoteID, i}, part: p,
-		aborted: x.aborted, adopted: p.end <= r.table.adoptedEnd, start: r.table.start,
+		aborted: x.aborted, adopted: p.end <= r.table.adoptedEnd, start: r.table.Start,
 	}, prefetch, ahead)
 }
 
@@ -122,7 +122,7 @@ func (v *View) searchCold(worth func(maxTimestamp int64) bool, search func(*View
 		if err != nil {
 			return err
 		}
-		for i := x.reaching(r.table.start); i < len(x.parts); i++ {
+		for i := x.reaching(r.table.Start); i < len(x.parts); i++ {
 			if !worth(x.parts[i].maxTimestamp) {
 				continue
 			}
@@ -130,7 +130,7 @@ func (v *View) searchCold(worth func(maxTimestamp int64) bool, search func(*View
 			if err != nil {
 				return err
 			}
-			done, err := search(e.part.from(r.table.start))
+			done, err := search(e.part.from(r.table.Start))
 			r.cache.finished(e.part)
 			if done || err != nil {
 				return retryIfEvicted(err)

@@ -32,7 +32,7 @@ type RemoteSegment struct {
 	Uploaded     int64 // milliseconds since the epoch; retention goes by it where there is no timestamp
 }
 
-// remoteTable says which records of a log are in a bucket. It is immutable; nil is the table of a log that
+// RemoteTable says which records of a log are in a bucket. It is immutable; nil is the table of a log that
 // has never had any there.
 //
 //	whole log   start                                            the end of the log
@@ -42,10 +42,10 @@ type RemoteSegment struct {
 //
 // Log.start, and everything else in this package, is about the local part. It is either the start of the
 // whole log or the end of a remote segment.
-type remoteTable struct {
-	number     uint64 // of the last change
+type RemoteTable struct {
+	Number     uint64 // of the last change
 	version    uint64 // of the cluster's metadata that the last upload went by
-	start, end protocol.Offset
+	Start, End protocol.Offset
 	firstGroup uint32 // that has added a segment
 	// restored says that the log began with segments of another cluster, which end at adoptedEnd. The leader
 	// epochs in them mean nothing here, and readers get 0 in their place.
@@ -57,65 +57,65 @@ type remoteTable struct {
 }
 
 // count returns the number of the last change.
-func (t *remoteTable) count() uint64 {
+func (t *RemoteTable) count() uint64 {
 	if t == nil {
 		return 0
 	}
-	return t.number
+	return t.Number
 }
 
 // reaching returns the number of the first segment that ends above an offset.
-func (t *remoteTable) reaching(offset protocol.Offset) int {
+func (t *RemoteTable) reaching(offset protocol.Offset) int {
 	return sort.Search(len(t.segments), func(i int) bool { return t.segments[i].End > offset })
 }
 
-// between returns the segments that have offsets from one up to another.
-func (t *remoteTable) between(from, to protocol.Offset) []RemoteSegment {
+// Between returns the segments that have offsets from one up to another.
+func (t *RemoteTable) Between(from, to protocol.Offset) []RemoteSegment {
 	if t == nil || from >= to {
 		return nil
 	}
 	return t.segments[t.reaching(from):min(t.reaching(to-1)+1, len(t.segments))]
 }
 
-// from returns the table of a log whose records below start are deleted.
-func (t *remoteTable) from(start protocol.Offset) *remoteTable {
-	if t == nil || start <= t.start {
+// From returns the table of a log whose records below start are deleted.
+func (t *RemoteTable) From(start protocol.Offset) *RemoteTable {
+	if t == nil || start <= t.Start {
 		return t
 	}
 	next, gone := *t, t.reaching(start)
-	next.start, next.end, next.epochs = start, max(t.end, start), t.epochs.From(start)
+	next.Start, next.End, next.epochs = start, max(t.End, start), t.epochs.From(start)
 	next.segments, next.bytes = t.segments[gone:], t.bytes-bytesOf(t.segments[:gone])
 	return &next
 }
 
 // upTo returns the table as it was before segments were added that end above an offset.
-func (t *remoteTable) upTo(end protocol.Offset) *remoteTable {
-	if t == nil || t.end <= end {
+func (t *RemoteTable) upTo(end protocol.Offset) *RemoteTable {
+	if t == nil || t.End <= end {
 		return t
 	}
 	next, kept := *t, t.reaching(end)
-	next.number -= min(t.number, uint64(len(t.segments)-kept))
-	if next.number == 0 {
+	next.Number -= min(t.Number, uint64(len(t.segments)-kept))
+	if next.Number == 0 {
 		return nil
 	}
-	next.segments, next.bytes, next.end = t.segments[:kept], bytesOf(t.segments[:kept]), t.start
+	next.segments, next.bytes, next.End = t.segments[:kept], bytesOf(t.segments[:kept]), t.Start
 	if kept > 0 {
-		next.end = t.segments[kept-1].End
+		next.End = t.segments[kept-1].End
 	}
 	return &next
 }
 
 // newer returns what a replica knows that has seen two tables of its log.
-func (t *remoteTable) newer(other *remoteTable) *remoteTable {
+func (t *RemoteTable) newer(other *RemoteTable) *RemoteTable {
 	switch {
 	case other == nil:
 		return t
 	case t == nil:
 		return other
-	case other.number > t.number:
-		return other.from(t.start)
+	case other.Number > t.Number:
+		return other.From(t.Start)
 	}
-	return t.from(other.start)
+	return t.From(other.Start)
 }
 
 func bytesOf(segments []RemoteSegment) (bytes int64) {
@@ -137,23 +137,23 @@ func bytesOf(segments []RemoteSegment) (bytes int64) {
 //	  unique                      uint32
 //	  bytes                       varint
 //	  max timestamp, uploaded     zigzag varint   each less that of the one before
-func (t *remoteTable) encode(data []byte) []byte {
-	data = format.AppendUvarints(data, t.number, t.version, uint64(t.start), uint64(t.end))
+func (t *RemoteTable) encode(data []byte) []byte {
+	data = format.AppendUvarints(data, t.Number, t.version, uint64(t.Start), uint64(t.End))
 	data = binary.AppendUvarint(append(data, format.Flag(t.restored)), uint64(t.adoptedEnd))
 	data = binary.AppendUvarint(data, uint64(t.firstGroup))
 	return encodeSegments(t.epochs.Encode(data), t.segments)
 }
 
-// decodeTable reads what remoteTable.encode writes.
-func decodeTable(d *format.Decoder) *remoteTable {
-	t := &remoteTable{number: d.Uvarint(), version: d.Uvarint(), start: d.Offset(), end: d.Offset()}
+// decodeTable reads what RemoteTable.encode writes.
+func decodeTable(d *format.Decoder) *RemoteTable {
+	t := &RemoteTable{Number: d.Uvarint(), version: d.Uvarint(), Start: d.Offset(), End: d.Offset()}
 	t.restored, t.adoptedEnd, t.firstGroup = d.UvarintUpTo(1) == 1, d.Offset(), uint32(d.Uvarint())
 	t.epochs, t.segments = d.Epochs(), decodeSegments(d)
 	t.bytes = bytesOf(t.segments)
 	inside := !slices.ContainsFunc(t.segments, func(s RemoteSegment) bool {
-		return s.End <= t.start || s.End > t.end
+		return s.End <= t.Start || s.End > t.End
 	})
-	d.FailIf(t.number == 0 || t.start > t.end || !inside || !t.epochs.Valid())
+	d.FailIf(t.Number == 0 || t.Start > t.End || !inside || !t.epochs.Valid())
 	return t
 }
 

@@ -28,7 +28,7 @@ func (v *View) Remote() Remote {
 		return Remote{End: v.start}
 	}
 	return Remote{
-		Number: t.number, Version: t.version, Restored: t.restored, End: max(t.end, v.start),
+		Number: t.Number, Version: t.version, Restored: t.restored, End: max(t.End, v.start),
 		AdoptedEnd: t.adoptedEnd, FirstGroup: t.firstGroup, Segments: t.segments, Bytes: t.bytes,
 	}
 }
@@ -38,12 +38,12 @@ func (v *View) LocalStart() protocol.Offset { return v.start }
 
 // tiered reports whether the log begins in a bucket.
 func (v *View) tiered() bool {
-	return v.remote != nil && v.remote.start < v.start && v.remote.end >= v.start
+	return v.remote != nil && v.remote.Start < v.start && v.remote.End >= v.start
 }
 
 // cold reports whether the record at offset is only in the bucket, so that reading it needs a remote fetch.
 func (v *View) cold(offset protocol.Offset) bool {
-	return offset < v.start && v.tiered() && offset >= v.remote.start
+	return offset < v.start && v.tiered() && offset >= v.remote.Start
 }
 
 // coldSegments returns the remote segments that begin below the local part.

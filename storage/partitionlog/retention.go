@@ -13,7 +13,7 @@ func (l *Log) AdvanceStart(start protocol.Offset) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.usable() == nil && start <= l.end && l.remote != nil {
-		l.remote = l.remote.from(start)
+		l.remote = l.remote.From(start)
 		if start <= l.start {
 			l.publish()
 		}

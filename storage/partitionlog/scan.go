@@ -30,33 +30,33 @@ func (s *Segment) corrupt(position SegmentPosition, format string, args ...any) 
 	return &CorruptError{File: s.Name(), Position: position, Reason: fmt.Sprintf(format, args...)}
 }
 
-// header reads the header of the batch at position and checks what its CRC does not cover: the batch must
+// header reads the header of the batch at a position and checks what its CRC does not cover: the batch must
 // begin with offset want (NoOffset: not known), lie within the segment and carry the leader epoch that the
 // history has for it.
-func (sp *span) header(r *format.Scanner, position SegmentPosition, want protocol.Offset) (batch.Header, error) {
-	if sp.inHole(position) {
-		return sp.holeHeader(r, position, want)
+func (sp *span) header(r *format.Scanner, at SegmentPosition, want protocol.Offset) (batch.Header, error) {
+	if sp.inHole(at) {
+		return sp.holeHeader(r, at, want)
 	}
 	r.Unreadable = nil
-	data, err := r.Bytes(position, batch.HeaderSize)
+	data, err := r.Bytes(at, batch.HeaderSize)
 	if err != nil {
-		return sp.substitute(r, position, err)
+		return sp.substitute(r, at, err)
 	}
 	h, ok := batch.PeekHeader(data)
 	switch {
 	case !ok:
-		return h, sp.corrupt(position, "no batch header")
-	case position+int64(h.Size) > sp.size:
-		return h, sp.corrupt(position, "a batch of %d bytes does not fit", h.Size)
+		return h, sp.corrupt(at, "no batch header")
+	case at+int64(h.Size) > sp.size:
+		return h, sp.corrupt(at, "a batch of %d bytes does not fit", h.Size)
 	case want != protocol.NoOffset && h.BaseOffset != want:
-		return h, sp.corrupt(position, "got base offset %d, want %d", h.BaseOffset, want)
+		return h, sp.corrupt(at, "got base offset %d, want %d", h.BaseOffset, want)
 	case h.BaseOffset < sp.base || h.LastOffset >= sp.end:
-		return h, sp.corrupt(position, "offsets %d to %d are outside the segment", h.BaseOffset, h.LastOffset)
+		return h, sp.corrupt(at, "offsets %d to %d are outside the segment", h.BaseOffset, h.LastOffset)
 	}
 	if h.LastOffset >= sp.view.start {
 		// Below the log start the history is forgotten, except for the epoch of the batch that it cuts.
 		if epoch := sp.view.epochs.At(max(h.BaseOffset, sp.view.start)); epoch != h.LeaderEpoch {
-			return h, sp.corrupt(position, "got leader epoch %d, want %d", h.LeaderEpoch, epoch)
+			return h, sp.corrupt(at, "got leader epoch %d, want %d", h.LeaderEpoch, epoch)
 		}
 	}
 	return h, nil
@@ -106,7 +106,9 @@ func (sp *span) walk(r *format.Scanner, x format.OffsetIndex, i int, fn headerFu
 	return err
 }
 
-func (sp *span) firstOfWalk(r *format.Scanner, x format.OffsetIndex, i int) (batch.Header, SegmentPosition, error) {
+func (sp *span) firstOfWalk(
+	r *format.Scanner, x format.OffsetIndex, i int,
+) (batch.Header, SegmentPosition, error) {
 	for back := 1; i >= 0; i, back = i-back, 2*back {
 		h, at, err := sp.entry(r, x, i)
 		if err == nil {

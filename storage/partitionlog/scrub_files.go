@@ -167,7 +167,7 @@ func (f *files) producersFile(disk *scrubio.Disk, table *producers.Table) derive
 	}
 }
 
-func (f *files) remoteFile(disk *scrubio.Disk, table *remoteTable) derivedFile {
+func (f *files) remoteFile(disk *scrubio.Disk, table *RemoteTable) derivedFile {
 	number := f.remoteDurable.Load()
 	if number == 0 {
 		return derivedFile{}
@@ -184,7 +184,7 @@ func (f *files) remoteFile(disk *scrubio.Disk, table *remoteTable) derivedFile {
 				disk.Checkpoint = true
 				return errAwaitsCheckpoint
 			}
-			return f.replaceDurably(format.RemoteName(number), table.file())
+			return f.replaceDurably(format.RemoteName(number), table.File())
 		},
 	}
 }
@@ -199,7 +199,8 @@ func (s *Segment) erasedFile(disk *scrubio.Disk, erasing *sync.Mutex) derivedFil
 			}
 			return disk.Verify(s.name(format.SuffixErased), func(data []byte) bool {
 				end := format.ErasedHeaderBytes + int(hole.RestBytes)
-				return len(data) >= end && format.ParseErasure(data, 0) != nil && hole.IsRest(data[format.ErasedHeaderBytes:end])
+				return len(data) >= end && format.ParseErasure(data, 0) != nil &&
+					hole.IsRest(data[format.ErasedHeaderBytes:end])
 			})
 		},
 		rewrite: func() error {

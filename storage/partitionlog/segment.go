@@ -313,7 +313,7 @@ func (s *Segment) forget(x *loadedIndex) {
 // keepIndex publishes a loaded index that the cache may drop. It gives way to a pinned one: the owner closed
 // the segment while a reader of an older view was loading.
 func (s *Segment) keepIndex(x *loadedIndex) {
-	x.slot = filecache.Slot{Cost: int64(x.Bytes() + loadedIndexOverhead), Drop: func() { s.index.CompareAndSwap(x, nil) }}
+	x.slot.Cost, x.slot.Drop = int64(x.Bytes()+loadedIndexOverhead), func() { s.index.CompareAndSwap(x, nil) }
 	for {
 		old := s.index.Load()
 		if old != nil && old.pinned() {

@@ -80,7 +80,9 @@ func (o *opening) resolveOneByOne(ranges format.SharedRanges) (resolved format.S
 }
 
 // resolveEach splits ranges into their parts. A range whose batches do not fit its size counts as missing.
-func (o *opening) resolveEach(ranges format.SharedRanges) (resolved format.SharedRanges, fits bool, err error) {
+func (o *opening) resolveEach(
+	ranges format.SharedRanges,
+) (resolved format.SharedRanges, fits bool, err error) {
 	fits = true
 	for _, r := range ranges {
 		parts, err := o.split(r)
@@ -101,7 +103,8 @@ func (o *opening) split(r format.SharedRange) (parts format.SharedRanges, err er
 	next := r.Base
 	skipTo := func(base protocol.Offset) {
 		if base > next {
-			parts = append(parts, format.SharedRange{Group: r.Group, Base: next, Next: base, At: format.MissingAddress})
+			missing := format.SharedRange{Group: r.Group, Base: next, Next: base, At: format.MissingAddress}
+			parts = append(parts, missing)
 		}
 	}
 	for _, s := range o.committedStretches(r) {
@@ -143,7 +146,8 @@ func (o *opening) committedStretches(r format.SharedRange) (found []sharedlog.St
 			if o.state.Epochs.At(first) != s.Epoch {
 				continue
 			}
-			if i := slices.IndexFunc(o.state.Epochs, func(e format.EpochStart) bool { return e.Start > first }); i >= 0 {
+			i := slices.IndexFunc(o.state.Epochs, func(e format.EpochStart) bool { return e.Start > first })
+			if i >= 0 {
 				s.Next = min(s.Next, o.state.Epochs[i].Start)
 			}
 		}

@@ -58,7 +58,7 @@ func (o *opening) findShared() (err error) {
 		return errors.New("some of its batches are in the write-ahead log, which is not open")
 	}
 	if shared.Used() && shared.TopicID != o.log.config.TopicID {
-		return foreign("its checkpoint belongs to topic %s", format.TopicIDEncoding.EncodeToString(shared.TopicID[:]))
+		return foreign("its checkpoint belongs to topic %s", format.TopicIDText(shared.TopicID))
 	}
 	shared.Ranges, err = o.resolveAll(shared.Ranges)
 	return err

@@ -97,7 +97,8 @@ func (c *StrayCopy) findDirectory() error {
 		return err
 	}
 	if _, err := TopicIDOf(c.fs, c.Dir); err != nil && topicID != [16]byte{} {
-		if err := vfs.WriteFileSync(c.fs, path.Join(c.Dir, format.NameMetadata), format.EncodeMetadata(topicID)); err != nil {
+		name := path.Join(c.Dir, format.NameMetadata)
+		if err := vfs.WriteFileSync(c.fs, name, format.EncodeMetadata(topicID)); err != nil {
 			return err
 		}
 	}
@@ -145,7 +146,7 @@ func (c *StrayCopy) copyRange() error {
 
 // fill writes data to a hole of a segment file, durably.
 func (c *StrayCopy) fill(segment protocol.Offset, position SegmentPosition, data []byte) error {
-	name := path.Join(c.Dir, format.FileName(segment, format.SuffixLog))
+	name := format.LogPath(c.Dir, segment)
 	file, err := c.fs.OpenReadWrite(name)
 	if vfs.IsNotExist(err) {
 		file, err = c.fs.Create(name)

@@ -104,7 +104,7 @@ type header struct {
 	epochs       format.Epochs
 	purged       protocol.Offset
 	full         bool
-	remote       *remoteTable
+	remote       *RemoteTable
 	evictTo      protocol.Offset // counts only if it is above start
 }
 
@@ -168,7 +168,7 @@ func (h *header) valid() bool {
 	if h.start > h.end || h.from > h.end || h.producersEnd > h.end || !h.epochs.Valid() {
 		return false
 	}
-	if h.remote != nil && (h.remote.end > h.end || h.remote.start > h.start || h.evictTo > h.end) {
+	if h.remote != nil && (h.remote.End > h.end || h.remote.Start > h.start || h.evictTo > h.end) {
 		return false
 	}
 	return h.start == h.end || h.epochs.At(h.start) != protocol.NoLeaderEpoch

@@ -30,7 +30,7 @@ func (l *Log) FollowStart(chunk []byte) (senderEnd protocol.Offset, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if h.remote != nil && max(h.remote.start, h.remote.adoptedEnd) <= l.end {
+	if h.remote != nil && max(h.remote.Start, h.remote.adoptedEnd) <= l.end {
 		l.remote = l.remote.newer(h.remote.upTo(l.end))
 	}
 	if err := l.advanceStart(min(h.deletedBelow(), l.end)); err != nil {

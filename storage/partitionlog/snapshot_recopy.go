@@ -91,7 +91,7 @@ func (r *Recopy) have() have {
 }
 
 func encodeCompacted(offset protocol.Offset) []byte {
-	return format.WithChecksum(binary.AppendUvarint(newChunk(chunkCompacted, binary.MaxVarintLen64), uint64(offset)))
+	return format.WithChecksum(format.AppendUvarints(newChunk(chunkCompacted, binary.MaxVarintLen64), offset))
 }
 
 // Restore is like Log.Restore. After any error a new transfer may follow.

@@ -130,7 +130,7 @@ func (l *Log) checkHeader(kind byte, body []byte) (header, error) {
 	switch {
 	case err != nil:
 	case h.topicID != l.config.TopicID:
-		err = snapshotError("it is of topic %s", format.TopicIDEncoding.EncodeToString(h.topicID[:]))
+		err = snapshotError("it is of topic %s", format.TopicIDText(h.topicID))
 	case !l.epochs.Agrees(h.epochs, max(l.start, h.start), min(l.end, h.end)):
 		err = snapshotError("its leader-epoch history %v is not that of this log, %v", h.epochs, l.epochs)
 	}

@@ -110,7 +110,7 @@ func (s *SnapshotSource) missed(from protocol.Offset) bool {
 func (s *SnapshotSource) checkReceiver(h have) error {
 	if h.topicID != s.header.topicID {
 		return fmt.Errorf("the replica holds topic %s, not %s",
-			format.TopicIDEncoding.EncodeToString(h.topicID[:]), format.TopicIDEncoding.EncodeToString(s.header.topicID[:]))
+			format.TopicIDText(h.topicID), format.TopicIDText(s.header.topicID))
 	}
 	if h.end <= s.header.start || h.end > s.header.end || h.epoch == protocol.NoLeaderEpoch {
 		return nil

@@ -126,8 +126,10 @@ func (v *View) cutSegments(s *format.State, end protocol.Offset) error {
 	}
 	s.End, s.Active = end, active
 	s.Epochs = slices.DeleteFunc(s.Epochs, func(e format.EpochStart) bool { return e.Start >= end })
-	s.Shared.Closed = slices.DeleteFunc(s.Shared.Closed, func(e format.ManifestEntry) bool { return e.Base >= sp.base })
-	s.Shared.Ranges = slices.DeleteFunc(s.Shared.Ranges, func(r format.SharedRange) bool { return r.Base >= end })
+	s.Shared.Closed = slices.DeleteFunc(s.Shared.Closed,
+		func(e format.ManifestEntry) bool { return e.Base >= sp.base })
+	s.Shared.Ranges = slices.DeleteFunc(s.Shared.Ranges,
+		func(r format.SharedRange) bool { return r.Base >= end })
 	if n := len(s.Shared.Ranges) - 1; n >= 0 && s.Shared.Ranges[n].Next > end {
 		s.Shared.Ranges[n].Next, s.Shared.Ranges[n].To = end, active.Size
 	}
@@ -143,7 +145,8 @@ func (sp *span) indexBelow(end protocol.Offset) (b format.IndexBuilder, next pro
 	}
 	b, next = format.NewIndexBuilder(sp.base), sp.base
 	entry := x.Offsets.Below(int32(min(end-sp.base, math.MaxInt32)))
-	b.Offsets, b.Size = slices.Clone(x.Offsets[:(entry+1)*format.OffsetEntrySize]), x.Offsets.Reach(int32(entry+1))
+	b.Offsets = slices.Clone(x.Offsets[:(entry+1)*format.OffsetEntrySize])
+	b.Size = x.Offsets.Reach(int32(entry + 1))
 	for i := 0; entry >= 0 && i < x.Times.Entries() && x.Times.Relative(i) <= x.Offsets.Relative(entry); i++ {
 		b.Times, b.FirstTimestamp = b.Times.With(x.Times.Timestamp(i), x.Times.Relative(i)), x.Times.Timestamp(0)
 		b.MaxTimestamp, b.MaxOffset = x.Times.Timestamp(i), sp.base+protocol.Offset(x.Times.Relative(i))
@@ -200,14 +203,15 @@ func (v *View) cutRemote(f *files, s *format.State, stable protocol.Offset) erro
 		return nil
 	}
 	t := *v.remote
-	t.number, t.segments = t.number+1, t.segments[:t.reaching(stable)]
-	if t.end = v.remoteEndBelow(stable); len(t.segments) == 0 {
-		t.start, t.end, t.epochs = s.Start, s.Start, nil
+	t.Number, t.segments = t.Number+1, t.segments[:t.reaching(stable)]
+	if t.End = v.remoteEndBelow(stable); len(t.segments) == 0 {
+		t.Start, t.End, t.epochs = s.Start, s.Start, nil
 	}
 	t.adoptedEnd = min(t.adoptedEnd, s.End)
-	t.epochs = slices.DeleteFunc(slices.Clone(t.epochs), func(e format.EpochStart) bool { return e.Start >= s.End })
-	s.Remote, s.RemoteStart, s.EvictTo = t.number, t.start, min(s.EvictTo, t.end)
-	return f.replaceDurably(format.RemoteName(t.number), t.file())
+	t.epochs = slices.DeleteFunc(slices.Clone(t.epochs),
+		func(e format.EpochStart) bool { return e.Start >= s.End })
+	s.Remote, s.RemoteStart, s.EvictTo = t.Number, t.Start, min(s.EvictTo, t.End)
+	return f.replaceDurably(format.RemoteName(t.Number), t.File())
 }
 
 // cutProgress keeps compaction from taking the records that will follow for clean ones.

@@ -13,7 +13,7 @@ import (
 func spoiled(b batch.Batch, change func(records []byte) []byte) batch.Batch {
 	b = append(b[:batch.HeaderSize:batch.HeaderSize], change(b[batch.HeaderSize:])...)
 	binary.BigEndian.PutUint32(b[8:], uint32(len(b)-batch.Overhead))
-	binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[format.CrcStart:], format.Castagnoli))
+	binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[format.CRCStart:], format.Castagnoli))
 	return b
 }
 

@@ -21,7 +21,7 @@ type View struct {
 	epochs     format.Epochs
 	active     activeView
 	eviction   eviction
-	remote     *remoteTable          // start is that of the local part
+	remote     *RemoteTable          // start is that of the local part
 	current    *atomic.Pointer[View] // of the same Log, for readers that find a segment replaced
 }
 
@@ -54,7 +54,7 @@ func (v *View) newer(err error) *View {
 // Start returns the log start offset: records below it are deleted. It may lie in a bucket, see LocalStart.
 func (v *View) Start() protocol.Offset {
 	if v.tiered() {
-		return v.remote.start
+		return v.remote.Start
 	}
 	return v.start
 }

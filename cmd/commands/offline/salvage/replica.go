@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/partitionlog/logsalvage"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -32,7 +33,7 @@ type replica struct {
 	follows   bool // see image.HasSource
 
 	remnant partition.Remnant
-	log     *partitionlog.Salvage
+	log     *logsalvage.Salvage
 }
 
 func nameOf(o partitionlog.Origin) string { return fmt.Sprintf("%s-%d", o.Topic, o.Partition) }
@@ -130,7 +131,7 @@ func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 		return err
 	}
 	r.config.TopicID = r.TopicID
-	in := partitionlog.SalvageInput{
+	in := logsalvage.Input{
 		FS: p.view, Dir: p.dirOf(r.Origin), Config: r.config, State: r.remnant.Log, Group: r.found.Group,
 		Stores: p.stores, IgnoreBucket: slices.Contains(p.GiveUp, nameOf(r.Origin)), NeedsConfirmation: p.member,
 	}
@@ -143,7 +144,7 @@ func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 	if r.alone && p.ListBucket != nil {
 		in.ListBucket = func() ([]partitionlog.RemoteSegment, error) { return p.ListBucket(r.Origin) }
 	}
-	if r.log, err = partitionlog.Examine(ctx, in); err != nil {
+	if r.log, err = logsalvage.Examine(ctx, in); err != nil {
 		return err
 	}
 	p.transactions.examined(r)
@@ -154,16 +155,16 @@ func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 		if in.State == nil { // The refusal advises to move the records away.
 			reason = "no checkpoint describes this folder"
 		}
-		r.log.Findings = []partitionlog.SalvageFinding{{File: in.Dir, Reason: reason}}
+		r.log.Findings = []logsalvage.Finding{{File: in.Dir, Reason: reason}}
 	}
 	p.decide(r, in.IgnoreBucket, refusal == nil)
 	return nil
 }
 
 // tailOf describes the entries of the only replica, which are all committed.
-func (p *plan) tailOf(r *replica, entries []applier.Entry) partitionlog.SalvageTail {
+func (p *plan) tailOf(r *replica, entries []applier.Entry) logsalvage.Tail {
 	g := &r.found
-	t := partitionlog.SalvageTail{
+	t := logsalvage.Tail{
 		Holes: len(g.Holes) > 0, Stale: g.Uncertain, File: p.damagedWAL(), LostBytes: g.LostBytes,
 		MinEnd: r.remnant.MinEnd,
 	}
@@ -193,7 +194,7 @@ func (p *plan) decide(r *replica, giveUp, opens bool) {
 		lost, uploaded = lost || f.Base < f.Next && !f.Uploaded, uploaded || f.Uploaded
 	}
 	dir, damaged := p.dirOf(r.Origin), len(r.log.Findings) > 0
-	_, tiered := partitionlog.Traces(p.view, dir)
+	_, tiered := logsalvage.Traces(p.view, dir)
 	rewrite := damaged && (!uploaded || lost || !opens) || incomplete(r.found)
 	if !r.alone {
 		derived := !lost && !uploaded && !r.found.Uncertain && (opens || !tiered)
@@ -309,7 +310,7 @@ func (p *plan) cutUnnamed(r *replica) {
 	g.Hard = wal.HardState{Term: alone.Hard.Term, Commit: g.Consistent}
 	end := endAt(g.State, g.Consistent)
 	if p.member {
-		skip := partitionlog.OffsetsWithin(p.node.Log.LostBytes)
+		skip := logsalvage.OffsetsWithin(p.node.Log.LostBytes)
 		for _, b := range partition.Batches(after) {
 			skip += b.NextOffset() - b.BaseOffset()
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/partitionlog/logsalvage"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -115,7 +116,7 @@ func (t *topicRestore) shardOf(origin partitionlog.Origin) *plan {
 
 func (t *topicRestore) traces(origin partitionlog.Origin) (compacted, tiered bool) {
 	p := t.shardOf(origin)
-	return partitionlog.Traces(p.view, p.dirOf(origin))
+	return logsalvage.Traces(p.view, p.dirOf(origin))
 }
 
 // isExact reports whether no shard can have lost all traces of a group.
@@ -140,7 +141,7 @@ func (t *topicRestore) surveyFolders(p *plan) error {
 		t.known[origin], t.folders[origin] = 0, p
 		for candidate := range t.unnamed {
 			remnant, _ := partition.ReadRemnant(t.stateOf(candidate).Checkpoint.Machine, nil)
-			if p.holds(candidate) && partitionlog.Describes(remnant.Log, p.view, dir) {
+			if p.holds(candidate) && logsalvage.Describes(remnant.Log, p.view, dir) {
 				matches[origin] = append(matches[origin], candidate)
 				folders[candidate]++
 			}

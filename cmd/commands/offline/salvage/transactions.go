@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/partitionlog/logsalvage"
 )
 
 // coordinators knows the transactions that the coordinators of a single node will end. If their log has lost
@@ -32,7 +32,7 @@ type participant struct {
 }
 
 // attach has the examination of a replica feed c, or ask it. A member lacks the other nodes' coordinators.
-func (c *coordinators) attach(in *partitionlog.SalvageInput, r *replica, member bool) {
+func (c *coordinators) attach(in *logsalvage.Input, r *replica, member bool) {
 	switch {
 	case member:
 	case r.Topic == image.TransactionsTopic:

@@ -20,13 +20,13 @@ func EncodeGivenUp(ranges []OffsetRange) []byte {
 	return WithChecksum(data)
 }
 
-// ReadGivenUp returns the ranges of a file. A damaged one stands for the whole log.
-func ReadGivenUp(fs vfs.FS, name string, whole OffsetRange) []OffsetRange {
+// ReadGivenUp returns the ranges of a file. A damaged one stands for the whole log that s describes.
+func ReadGivenUp(fs vfs.FS, name string, s *State) []OffsetRange {
 	data, _ := vfs.ReadFile(fs, name, maxGivenUpBytes) // A failed read fails the comparison below.
 	ranges := make([]OffsetRange, len(data)/binary.Size(OffsetRange{}))
 	if _, err := binary.Decode(data[min(1, len(data)):], binary.BigEndian, ranges); err != nil ||
 		!slices.Equal(data, EncodeGivenUp(ranges)) {
-		return []OffsetRange{whole}
+		return []OffsetRange{{s.Start, s.End}}
 	}
 	return ranges
 }

@@ -6,14 +6,17 @@ import (
 	"strings"
 )
 
-// TopicIDEncoding is how Kafka writes a UUID: 22 letters of URL-safe base64.
-var TopicIDEncoding = base64.RawURLEncoding.Strict()
+// topicIDEncoding is how Kafka writes a UUID: 22 letters of URL-safe base64.
+var topicIDEncoding = base64.RawURLEncoding.Strict()
+
+// TopicIDText returns a topic id as Kafka writes it.
+func TopicIDText(id [16]byte) string { return topicIDEncoding.EncodeToString(id[:]) }
 
 var errMetadataFile = errors.New("not a partition.metadata file of version 0")
 
 // EncodeMetadata returns the content of Kafka's partition.metadata file, version 0.
 func EncodeMetadata(topicID [16]byte) []byte {
-	return []byte("version: 0\ntopic_id: " + TopicIDEncoding.EncodeToString(topicID[:]) + "\n")
+	return []byte("version: 0\ntopic_id: " + TopicIDText(topicID) + "\n")
 }
 
 // ParseMetadata reads what EncodeMetadata or Kafka writes.
@@ -23,10 +26,10 @@ func ParseMetadata(text []byte) (topicID [16]byte, err error) {
 		return topicID, errMetadataFile
 	}
 	encoded, ok := strings.CutPrefix(lines[1], "topic_id: ")
-	if !ok || len(encoded) != TopicIDEncoding.EncodedLen(len(topicID)) {
+	if !ok || len(encoded) != topicIDEncoding.EncodedLen(len(topicID)) {
 		return topicID, errMetadataFile
 	}
-	decoded, err := TopicIDEncoding.DecodeString(encoded)
+	decoded, err := topicIDEncoding.DecodeString(encoded)
 	if err != nil || len(decoded) != len(topicID) {
 		return topicID, errMetadataFile
 	}

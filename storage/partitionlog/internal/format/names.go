@@ -33,6 +33,9 @@ const (
 	NameSpool    = "chronik-repair" // only for a moment, like NameKeys
 )
 
+// fixedNames are the files that stay, and are not named by a number.
+var fixedNames = [...]string{NameEpochs, NameMetadata, NameManifest, NameProgress, NamePurged, NameGivenUp}
+
 // SegmentSuffixes are the files that belong to one segment, the log first.
 var SegmentSuffixes = [...]string{SuffixLog, SuffixIndex, SuffixTime, SuffixTxn, SuffixErased}
 
@@ -45,6 +48,11 @@ const OffsetDigits = 20
 // FileName returns the name of a file that is named by an offset.
 func FileName(offset protocol.Offset, suffix string) string {
 	return fmt.Sprintf("%0*d%s", OffsetDigits, int64(offset), suffix)
+}
+
+// LogPath returns the path of the .log file of a segment.
+func LogPath(dir string, base protocol.Offset) string {
+	return path.Join(dir, FileName(base, SuffixLog))
 }
 
 // ParseName takes a file name apart. It answers false for everything that is not named by an offset in
@@ -78,12 +86,8 @@ func IsTemporary(name string) bool {
 	if !ok {
 		return false
 	}
-	if target == NameEpochs || target == NameMetadata || target == NameManifest || target == NameProgress ||
-		target == NameKeys || target == NameSpool || target == NameGivenUp || target == NamePurged {
-		return true
-	}
-	_, _, ok = ParseName(target)
-	return ok
+	_, _, numbered := ParseName(target)
+	return numbered || slices.Contains(fixedNames[:], target) || target == NameKeys || target == NameSpool
 }
 
 func RemoteName(number uint64) string { return FileName(protocol.Offset(number), SuffixRemote) }
@@ -101,4 +105,10 @@ func SiblingDir(dir, suffix string) string {
 	}
 	sum := fmt.Sprintf(".%08x", crc32.Checksum([]byte(name), Castagnoli))
 	return parent + name[:maxName-len(suffix)-len(sum)] + sum + suffix
+}
+
+// IsOurs reports whether a log may have a file of that name.
+func IsOurs(name string) bool {
+	_, _, numbered := ParseName(name)
+	return numbered || slices.Contains(fixedNames[:], name) || IsTemporary(name)
 }

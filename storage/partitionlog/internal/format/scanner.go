@@ -61,7 +61,7 @@ func (r *Scanner) Bytes(position Position, n int) ([]byte, error) {
 // CRC returns the CRC-32C of the batch at position as its header defines it: from the attributes on.
 func (r *Scanner) CRC(position Position, size int) (uint32, error) {
 	sum := uint32(0)
-	for done := CrcStart; done < size; {
+	for done := CRCStart; done < size; {
 		n := min(size-done, ScanBufferSize)
 		if at := position + int64(done); at >= r.at && at < r.at+int64(r.n) {
 			n = min(n, int(r.at-at)+r.n) // The rest of the buffer is not read again.
@@ -110,8 +110,8 @@ func NewScanner(file vfs.File, size Position, fill int) Scanner {
 
 var ErrShortFile = errors.New("the file ends too early")
 
-// CrcStart is where the bytes begin that the CRC of a batch covers.
-const CrcStart = 21
+// CRCStart is where the bytes begin that the CRC of a batch covers.
+const CRCStart = 21
 
 const (
 	// MagicPosition is where a batch has its format version.

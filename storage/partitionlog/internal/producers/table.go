@@ -38,6 +38,9 @@ type Producer struct {
 	Batches          [batchesPerProducer]Batch
 }
 
+// InTransaction reports whether the producer has an open transaction.
+func (p *Producer) InTransaction() bool { return p.TxnFirstOffset != protocol.NoOffset }
+
 // LastSequence returns the sequence number of the last record, NoSequence if no batch of this epoch is
 // known.
 func (p *Producer) LastSequence() int32 {
@@ -140,7 +143,7 @@ func (t *Table) Update(b batch.Batch) {
 		p.TxnFirstOffset = protocol.NoOffset
 	} else {
 		p.remember(Batch{b.BaseOffset(), b.LastOffset(), b.LastSequence(), b.MaxTimestamp()})
-		if b.IsTransactional() && p.TxnFirstOffset == protocol.NoOffset {
+		if b.IsTransactional() && !p.InTransaction() {
 			p.TxnFirstOffset = b.BaseOffset()
 			t.Open = t.Open.With(p.ID, p.TxnFirstOffset)
 		}
@@ -172,13 +175,14 @@ func (t *Table) change(id int64) *Producer {
 		}
 	}
 	return t.Insert(Producer{
-		ID: id, Epoch: batch.NoProducerEpoch, CoordinatorEpoch: -1, LastTimestamp: -1, TxnFirstOffset: protocol.NoOffset,
+		ID: id, Epoch: batch.NoProducerEpoch, CoordinatorEpoch: -1, LastTimestamp: -1,
+		TxnFirstOffset: protocol.NoOffset,
 	})
 }
 
 // Insert adds a producer that is not in the table.
 func (t *Table) Insert(p Producer) *Producer {
-	if p.TxnFirstOffset != protocol.NoOffset {
+	if p.InTransaction() {
 		t.Open = t.Open.With(p.ID, p.TxnFirstOffset)
 	}
 	if len(t.buckets) > 0 && t.count >= len(t.buckets)*producersPerBucket {
@@ -221,7 +225,7 @@ func (t *Table) grow() {
 // that have no open transaction, and returns how many. The caller decides on the time and sees to it that
 // all replicas apply the same one at the same place in the log.
 func (t *Table) Expire(before int64) int {
-	return t.RemoveIf(func(p *Producer) bool { return p.TxnFirstOffset == protocol.NoOffset && p.LastTimestamp < before })
+	return t.RemoveIf(func(p *Producer) bool { return !p.InTransaction() && p.LastTimestamp < before })
 }
 
 // evict makes space when the table is over its limit: of those without an open transaction, the sixteenth
@@ -229,7 +233,7 @@ func (t *Table) Expire(before int64) int {
 func (t *Table) evict() {
 	updated := make([]protocol.Offset, 0, t.count)
 	t.Each(func(p *Producer) {
-		if p.TxnFirstOffset == protocol.NoOffset {
+		if !p.InTransaction() {
 			updated = append(updated, p.Updated)
 		}
 	})
@@ -238,7 +242,7 @@ func (t *Table) evict() {
 	}
 	slices.Sort(updated)
 	threshold := updated[max(1, len(updated)/16)-1]
-	t.RemoveIf(func(p *Producer) bool { return p.TxnFirstOffset == protocol.NoOffset && p.Updated <= threshold })
+	t.RemoveIf(func(p *Producer) bool { return !p.InTransaction() && p.Updated <= threshold })
 }
 
 func (t *Table) Each(fn func(p *Producer)) {

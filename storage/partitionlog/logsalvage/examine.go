@@ -1,4 +1,4 @@
-package partitionlog
+package logsalvage
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/sharedlog"
@@ -14,37 +15,32 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// A Salvage reads the log of a stopped node without opening it, so that no file has to be intact. It looks
-// for each batch by its offset, in the segment files, the shared log and the entries after the checkpoint.
-// Examine does so once to find the gaps. Write does so again, and writes the segments that differ from their
-// description, with fillers in the gaps. The other segments stay where they are.
-
-// SalvageInput is what a data directory has of a log.
-type SalvageInput struct {
+// Input is what a data directory has of a log.
+type Input struct {
 	FS     vfs.FS
 	Dir    string
-	Config Config
-	State  State // nil if there is none
+	Config partitionlog.Config
+	State  partitionlog.State // nil if there is none
 	Group  wal.GroupID
 	// Stores are catalogs of the shared log. The first one is what the next start has.
 	Stores []*sharedlog.Store
 	// Tail becomes a part of the log. It is zero if the entries after the checkpoint stay with Raft.
-	Tail SalvageTail
+	Tail Tail
 	// IgnoreBucket gives up damaged batches even if they were uploaded.
 	IgnoreBucket bool
 	// NeedsConfirmation keeps the fillers from being served until the cluster agrees; see given_up.go.
 	NeedsConfirmation bool
 
 	// The functions may be nil. ListBucket returns the uploaded segments, if their table is lost.
-	ListBucket func() ([]RemoteSegment, error)
+	ListBucket func() ([]partitionlog.RemoteSegment, error)
 	// Abandoned reports whether no coordinator will end the open transaction of a producer.
 	Abandoned func(producer int64) bool
 	// OnBatch sees each intact batch, which is valid only during the call.
 	OnBatch func(batch.Batch)
 }
 
-// SalvageTail describes the committed entries after a checkpoint.
-type SalvageTail struct {
+// Tail describes the committed entries after a checkpoint.
+type Tail struct {
 	Batches []batch.Batch // intact, ascending
 	Remains []batch.Batch // of damaged entries, each with at least a header
 	// Holes says that entries are lost, and Stale that a later checkpoint or later entries may be.
@@ -56,8 +52,8 @@ type SalvageTail struct {
 	MinEnd protocol.Offset
 }
 
-// SalvageFinding is one piece of damage. Base and Next are equal unless it affects records.
-type SalvageFinding struct {
+// Finding is one piece of damage. Base and Next are equal unless it affects records.
+type Finding struct {
 	File, Reason string
 	Base, Next   protocol.Offset
 	// Uploaded says that the bucket has the records, and Estimated that Next is only an upper bound.
@@ -66,28 +62,28 @@ type SalvageFinding struct {
 
 // Salvage is an examined log.
 type Salvage struct {
-	Findings []SalvageFinding
+	Findings []Finding
 	// MaxEpoch and MaxProducerID are the largest ones that were seen.
 	MaxEpoch      protocol.LeaderEpoch
 	MaxProducerID int64
 
-	in         SalvageInput
+	in         Input
 	state      format.State
 	names      []string         // in the directory
 	foreign    bool             // the directory belongs to another topic
 	producers  *producers.Table // nil if the table is lost
-	remote     *remoteTable
+	remote     *partitionlog.RemoteTable
 	progress   format.CompactionProgress
-	segments   []*salvageSegment
-	gaps       []salvageGap
-	txns       salvageTransactions
+	segments   []*listedSegment
+	gaps       []gap
+	txns       transactions
 	tombstones []batch.Record  // for the end of the log
 	start      protocol.Offset // of the local part afterwards
 	err        error           // a failure that is no damage
 }
 
-// salvageSegment is a segment as the checkpoint, the manifest or the names of the files describe it.
-type salvageSegment struct {
+// listedSegment is a segment as the checkpoint, the manifest or the names of the files describe it.
+type listedSegment struct {
 	format.ManifestEntry // the end of the last one is openEnd
 	ranges               format.SharedRanges
 	fileBytes            int64
@@ -102,8 +98,8 @@ const openEnd = protocol.Offset(math.MaxInt64)
 
 // Examine reads all of a log. It completes interrupted renames as Open does, so a caller that must not write
 // passes a file system that discards changes.
-func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
-	in.Config = withDefaults(in.Config)
+func Examine(ctx context.Context, in Input) (_ *Salvage, err error) {
+	in.Config = partitionlog.WithDefaults(in.Config)
 	s := &Salvage{in: in, state: format.EmptyState()}
 	if in.State != nil {
 		if s.state, err = format.DecodeState(in.State); err != nil {
@@ -114,7 +110,7 @@ func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
 	if err := s.readDirectory(); err != nil {
 		return nil, err
 	}
-	w := salvageWalk{Salvage: s, ctx: ctx, onBatch: s.noteBatch, onGap: s.noteGap}
+	w := walker{Salvage: s, ctx: ctx, onBatch: s.noteBatch, onGap: s.noteGap}
 	for _, segment := range s.segments {
 		s.checkIndexes(segment)
 		if err := w.walk(segment); err != nil {
@@ -127,7 +123,7 @@ func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
 	return s, s.err
 }
 
-func (s *Salvage) noteBatch(segment *salvageSegment, b batch.Batch, inPlace bool) error {
+func (s *Salvage) noteBatch(segment *listedSegment, b batch.Batch, inPlace bool) error {
 	if !inPlace && segment.ranges.Holding(b.BaseOffset()) != nil && b.BaseOffset() >= s.state.Start {
 		s.harmless(format.FileName(segment.Base, format.SuffixLog), "batches are damaged, but have an intact copy")
 	}
@@ -141,13 +137,13 @@ func (s *Salvage) noteBatch(segment *salvageSegment, b batch.Batch, inPlace bool
 	return nil
 }
 
-func (s *Salvage) noteGap(segment *salvageSegment, g salvageGap) error {
+func (s *Salvage) noteGap(segment *listedSegment, g gap) error {
 	segment.rewrite, s.gaps = true, append(s.gaps, g)
 	if g.next <= s.state.Start {
 		return nil // These records are deleted, and may be erased.
 	}
-	f := SalvageFinding{File: g.file, Reason: g.reason, Base: max(g.base, s.state.Start)}
-	if uploaded := s.remote.between(f.Base, g.next); len(uploaded) > 0 && !s.in.IgnoreBucket {
+	f := Finding{File: g.file, Reason: g.reason, Base: max(g.base, s.state.Start)}
+	if uploaded := s.remote.Between(f.Base, g.next); len(uploaded) > 0 && !s.in.IgnoreBucket {
 		s.start = uploaded[len(uploaded)-1].End
 		f.Next, f.Uploaded = min(g.next, s.start), true
 		s.add(f)
@@ -160,7 +156,7 @@ func (s *Salvage) noteGap(segment *salvageSegment, g salvageGap) error {
 }
 
 // add joins a finding with the previous one if it continues that.
-func (s *Salvage) add(f SalvageFinding) {
+func (s *Salvage) add(f Finding) {
 	if n := len(s.Findings); n > 0 {
 		last, continued := &s.Findings[n-1], f
 		if continued.Base, continued.Next = last.Base, f.Base; continued == *last {
@@ -172,7 +168,7 @@ func (s *Salvage) add(f SalvageFinding) {
 }
 
 func (s *Salvage) harmless(name, reason string) {
-	s.add(SalvageFinding{File: path.Join(s.in.Dir, name), Reason: reason})
+	s.add(Finding{File: path.Join(s.in.Dir, name), Reason: reason})
 }
 
 // AddTombstone has Write end the log with a tombstone.
@@ -204,10 +200,11 @@ func (s *Salvage) TryOpen(fs vfs.FS) error {
 	if s.in.State == nil && !s.has(format.NameEpochs) {
 		return nil
 	}
-	if exists, _ := Exists(fs, s.in.Dir); !exists && !s.state.Shared.NoDirectory {
-		return &CorruptError{File: s.in.Dir, Reason: "it is missing"}
+	if exists, _ := partitionlog.Exists(fs, s.in.Dir); !exists && !s.state.Shared.NoDirectory {
+		return &partitionlog.CorruptError{File: s.in.Dir, Reason: "it is missing"}
 	}
-	l, err := Open(fs, s.in.Dir, NewShared(s.in.Stores[0]).Attach(s.in.Config, s.in.Group), s.in.State, Boot)
+	config := partitionlog.NewShared(s.in.Stores[0]).Attach(s.in.Config, s.in.Group)
+	l, err := partitionlog.Open(fs, s.in.Dir, config, s.in.State, partitionlog.Boot)
 	if err != nil {
 		return err
 	}

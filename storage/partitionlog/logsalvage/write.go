@@ -1,4 +1,4 @@
-package partitionlog
+package logsalvage
 
 import (
 	"context"
@@ -11,13 +11,14 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// salvageWriter is a running Salvage.Write. All its segments are closed, and an empty active one follows.
-type salvageWriter struct {
+// writer is a running Salvage.Write. All its segments are closed, and an empty active one follows.
+type writer struct {
 	*Salvage
 	fs  vfs.FS
 	dir string
@@ -34,20 +35,23 @@ type salvageWriter struct {
 	pending []byte
 }
 
-const salvageWriteBytes = 1 << 20
+const writeBytes = 1 << 20
 
 var errUnstable = errors.New("the disk gave other data at the second read")
 
 // Write durably writes the files that the salvaged log needs into the new directory dir. It returns the State
 // of the log once they have replaced their namesakes, and the names of the other files that have to go.
-func (s *Salvage) Write(ctx context.Context, fs vfs.FS, dir string) (_ State, obsolete []string, err error) {
+func (s *Salvage) Write(
+	ctx context.Context, fs vfs.FS, dir string,
+) (_ partitionlog.State, obsolete []string, err error) {
 	if err := vfs.MkdirAllSync(fs, dir); err != nil {
 		return nil, nil, err
 	}
-	w := salvageWriter{Salvage: s, fs: fs, dir: dir, marked: slices.Sorted(maps.Keys(s.txns.markers))}
+	w := writer{Salvage: s, fs: fs, dir: dir, marked: slices.Sorted(maps.Keys(s.txns.markers))}
 	w.next = format.State{
-		Start: s.start, First: s.state.First, End: s.state.First, Epochs: s.state.Epochs, SnapshotOffset: protocol.NoOffset,
-		Shared: format.SharedState{TopicID: s.in.Config.TopicID, Name: path.Base(s.in.Dir)},
+		Start: s.start, First: s.state.First, End: s.state.First, Epochs: s.state.Epochs,
+		SnapshotOffset: protocol.NoOffset,
+		Shared:         format.SharedState{TopicID: s.in.Config.TopicID, Name: path.Base(s.in.Dir)},
 	}
 	if w.table = producers.New(s.in.Config.MaxProducers); s.producers != nil {
 		w.table, w.next.ProducersEnd = new(s.producers.Clone()), s.state.ProducersEnd
@@ -81,8 +85,8 @@ func (s *Salvage) obsolete() []string {
 	})
 }
 
-func (w *salvageWriter) writeSegments(ctx context.Context) error {
-	pass := salvageWalk{Salvage: w.Salvage, ctx: ctx, onBatch: w.copyBatch, onGap: w.fillGap}
+func (w *writer) writeSegments(ctx context.Context) error {
+	pass := walker{Salvage: w.Salvage, ctx: ctx, onBatch: w.copyBatch, onGap: w.fillGap}
 	w.index = format.NewIndexBuilder(w.next.End)
 	for _, segment := range w.segments {
 		err := pass.walk(segment)
@@ -110,7 +114,7 @@ func (w *salvageWriter) writeSegments(ctx context.Context) error {
 	return nil
 }
 
-func (w *salvageWriter) copyBatch(segment *salvageSegment, b batch.Batch, inPlace bool) error {
+func (w *writer) copyBatch(segment *listedSegment, b batch.Batch, inPlace bool) error {
 	if !inPlace && !segment.rewrite {
 		return errUnstable
 	}
@@ -121,11 +125,11 @@ func (w *salvageWriter) copyBatch(segment *salvageSegment, b batch.Batch, inPlac
 }
 
 // epoch returns the leader epoch for a new batch at the end.
-func (w *salvageWriter) epoch() protocol.LeaderEpoch {
+func (w *writer) epoch() protocol.LeaderEpoch {
 	return max(0, w.next.Epochs.At(max(w.next.End, w.state.Start)))
 }
 
-func (w *salvageWriter) fillGap(segment *salvageSegment, g salvageGap) error {
+func (w *writer) fillGap(segment *listedSegment, g gap) error {
 	if w.gapsSeen == len(w.gaps) || w.gaps[w.gapsSeen] != g {
 		return errUnstable
 	}
@@ -150,12 +154,12 @@ func (w *salvageWriter) fillGap(segment *salvageSegment, g salvageGap) error {
 		}
 	}
 	if unknown { // Any producer may have used sequence numbers in the gap. An unknown one may continue with any.
-		w.table.RemoveIf(func(p *producers.Producer) bool { return p.TxnFirstOffset == protocol.NoOffset })
+		w.table.RemoveIf(func(p *producers.Producer) bool { return !p.InTransaction() })
 	}
 	return nil
 }
 
-func (w *salvageWriter) append(segment *salvageSegment, b batch.Batch) error {
+func (w *writer) append(segment *listedSegment, b batch.Batch) error {
 	h := b.Header()
 	if segment.rewrite && (!w.index.Fits(h.LastOffset) || w.index.Size+int64(len(b)) > format.MaxSegmentBytes) {
 		if err := w.seal(segment); err != nil {
@@ -175,15 +179,15 @@ func (w *salvageWriter) append(segment *salvageSegment, b batch.Batch) error {
 	if w.next.End = h.NextOffset(); segment.rewrite {
 		w.pending = append(w.pending, b...)
 	}
-	if len(w.pending) < salvageWriteBytes {
+	if len(w.pending) < writeBytes {
 		return nil
 	}
 	return w.flush()
 }
 
-func (w *salvageWriter) flush() (err error) {
+func (w *writer) flush() (err error) {
 	if w.file == nil {
-		if w.file, err = w.fs.Create(path.Join(w.dir, format.FileName(w.index.Base, format.SuffixLog))); err != nil {
+		if w.file, err = w.fs.Create(format.LogPath(w.dir, w.index.Base)); err != nil {
 			return err
 		}
 	}
@@ -193,7 +197,7 @@ func (w *salvageWriter) flush() (err error) {
 }
 
 // seal completes the current segment, unless it is empty, and begins the next.
-func (w *salvageWriter) seal(segment *salvageSegment) error {
+func (w *writer) seal(segment *listedSegment) error {
 	x := &w.index
 	if x.Size == 0 {
 		return nil
@@ -216,7 +220,8 @@ func (w *salvageWriter) seal(segment *salvageSegment) error {
 	}
 	contents := map[string][]byte{}
 	if segment.rewrite || !segment.indexIntact || segment.Mark != x.Current {
-		contents[format.FileName(x.Base, format.SuffixIndex)], contents[format.FileName(x.Base, format.SuffixTime)] = x.Offsets, x.Times
+		contents[format.FileName(x.Base, format.SuffixIndex)] = x.Offsets
+		contents[format.FileName(x.Base, format.SuffixTime)] = x.Times
 		if name := format.FileName(x.Base, format.SuffixTxn); len(x.Aborted) > 0 || w.has(name) {
 			contents[name] = x.Aborted
 		}
@@ -226,15 +231,16 @@ func (w *salvageWriter) seal(segment *salvageSegment) error {
 }
 
 // writeSmallFiles completes the State, and writes the files that belong to no segment.
-func (w *salvageWriter) writeSmallFiles() error {
+func (w *writer) writeSmallFiles() error {
 	next := &w.next
 	next.Active, next.ProducersEnd = format.NewIndexBuilder(next.End), next.End
 	contents := map[string][]byte{
-		format.NameMetadata: format.EncodeMetadata(w.in.Config.TopicID), format.NameManifest: format.EncodeManifest(w.manifest),
+		format.NameMetadata: format.EncodeMetadata(w.in.Config.TopicID),
+		format.NameManifest: format.EncodeManifest(w.manifest),
 	}
 	if w.remote != nil {
-		next.Remote, next.RemoteStart, next.EvictTo = w.remote.number, w.remote.start, w.state.EvictTo
-		contents[format.RemoteName(next.Remote)] = w.remote.file()
+		next.Remote, next.RemoteStart, next.EvictTo = w.remote.Number, w.remote.Start, w.state.EvictTo
+		contents[format.RemoteName(next.Remote)] = w.remote.File()
 	}
 	next.Epochs = next.Epochs.From(next.Start)
 	contents[format.NameEpochs] = next.Epochs.File()
@@ -246,18 +252,20 @@ func (w *salvageWriter) writeSmallFiles() error {
 		contents[format.NameGivenUp] = format.EncodeGivenUp(ranges)
 	}
 	table := producers.New(w.table.Limit)
-	w.table.Each(func(stored *producers.Producer) { // A transaction without records is not open: its marker may be lost.
+	// A transaction without records is not open: its marker may be lost.
+	w.table.Each(func(stored *producers.Producer) {
 		p := *stored
 		p.TxnFirstOffset, _ = w.open.Of(p.ID)
 		table.Insert(p)
 	})
 	if table.Len() > 0 {
-		next.SnapshotOffset, contents[format.FileName(next.End, format.SuffixSnapshot)] = next.End, producers.EncodeSnapshot(table)
+		next.SnapshotOffset = next.End
+		contents[format.FileName(next.End, format.SuffixSnapshot)] = producers.EncodeSnapshot(table)
 	}
 	return w.writeFiles(contents)
 }
 
-func (w *salvageWriter) writeFiles(contents map[string][]byte) error {
+func (w *writer) writeFiles(contents map[string][]byte) error {
 	for _, name := range slices.Sorted(maps.Keys(contents)) {
 		file, err := w.fs.Create(path.Join(w.dir, name))
 		if err != nil {
@@ -274,7 +282,7 @@ func (w *salvageWriter) writeFiles(contents map[string][]byte) error {
 // givenUp returns the ranges that the file lists after the salvage.
 func (s *Salvage) givenUp() (ranges []format.OffsetRange) {
 	if s.has(format.NameGivenUp) {
-		ranges = format.ReadGivenUp(s.in.FS, s.in.Dir+"/"+format.NameGivenUp, format.OffsetRange{Base: s.state.Start, Next: s.state.End})
+		ranges = format.ReadGivenUp(s.in.FS, s.in.Dir+"/"+format.NameGivenUp, &s.state)
 	}
 	for _, f := range s.Findings {
 		if s.in.NeedsConfirmation && f.Base < f.Next && !f.Uploaded {

@@ -1,27 +1,25 @@
-package partitionlog
+package logsalvage
 
 import (
-	"path"
-
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 )
 
-// salvageCursor finds the intact batches of a segment file, by ascending offset. It needs no index.
-type salvageCursor struct {
-	walk    *salvageWalk
-	segment *salvageSegment
+// cursor finds the intact batches of a segment file, by ascending offset. It needs no index.
+type cursor struct {
+	walk    *walker
+	segment *listedSegment
 	name    string
 	reader  format.Scanner
 	// at is where the batch with the offset base begins, or should begin. base is openEnd if there is no more.
-	at   SegmentPosition
+	at   format.Position
 	base protocol.Offset
 }
 
-func (w *salvageWalk) openCursor(segment *salvageSegment) *salvageCursor {
-	c := &salvageCursor{
-		walk: w, segment: segment, name: path.Join(w.in.Dir, format.FileName(segment.Base, format.SuffixLog)), base: segment.Base,
+func (w *walker) openCursor(segment *listedSegment) *cursor {
+	c := &cursor{
+		walk: w, segment: segment, name: format.LogPath(w.in.Dir, segment.Base), base: segment.Base,
 	}
 	size := segment.fileBytes
 	file, err := w.in.FS.Open(c.name)
@@ -32,13 +30,13 @@ func (w *salvageWalk) openCursor(segment *salvageSegment) *salvageCursor {
 	return c
 }
 
-func (c *salvageCursor) close() {
+func (c *cursor) close() {
 	_ = c.reader.File.Close() // It was only read.
 	c.reader.Close()
 }
 
-// find is salvageWalk.find for the file.
-func (c *salvageCursor) find(g *salvageGap, position int64) (b batch.Batch, inPlace bool) {
+// find is walker.find for the file.
+func (c *cursor) find(g *gap, position int64) (b batch.Batch, inPlace bool) {
 	if position >= 0 {
 		c.at, c.base = position, g.base
 	}
@@ -63,13 +61,13 @@ func (c *salvageCursor) find(g *salvageGap, position int64) (b batch.Batch, inPl
 	return nil, false
 }
 
-func (c *salvageCursor) header(at SegmentPosition) (batch.Header, bool) {
+func (c *cursor) header(at format.Position) (batch.Header, bool) {
 	data, _ := c.reader.Bytes(at, batch.HeaderSize) // Unreadable bytes are no header.
 	return batch.PeekHeader(data)
 }
 
 // read returns the batch of a header, or nil if it is damaged.
-func (c *salvageCursor) read(at SegmentPosition, h batch.Header) batch.Batch {
+func (c *cursor) read(at format.Position, h batch.Header) batch.Batch {
 	if at+int64(h.Size) > c.reader.Limit || !c.walk.accepts(c.segment, h, h.BaseOffset) {
 		return nil
 	}
@@ -88,7 +86,7 @@ func (c *salvageCursor) read(at SegmentPosition, h batch.Header) batch.Batch {
 }
 
 // isFollowed reports whether what follows a batch confirms its size and its offsets.
-func (c *salvageCursor) isFollowed(at SegmentPosition, h batch.Header) bool {
+func (c *cursor) isFollowed(at format.Position, h batch.Header) bool {
 	at += int64(h.Size)
 	if r := c.segment.ranges.Holding(h.NextOffset()); r != nil && r.From == at {
 		return r.Base == h.NextOffset()
@@ -102,7 +100,7 @@ func (c *salvageCursor) isFollowed(at SegmentPosition, h batch.Header) bool {
 
 // search moves on to the next intact batch after a damaged one. The value of a record may be a batch too, so
 // a neighbour has to confirm it.
-func (c *salvageCursor) search(damaged batch.Header) {
+func (c *cursor) search(damaged batch.Header) {
 	for at := range c.reader.Candidates(c.at+batch.HeaderSize, c.reader.Limit) {
 		h, ok := c.header(at)
 		adjacent := at == c.at+int64(damaged.Size) && h.BaseOffset == c.base+protocol.Offset(damaged.Count)

@@ -1,4 +1,4 @@
-package partitionlog
+package logsalvage
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -17,7 +18,7 @@ import (
 
 // readDirectory reads the small files of the log and lists its segments.
 func (s *Salvage) readDirectory() (err error) {
-	id, unreadable := TopicIDOf(s.in.FS, s.in.Dir)
+	id, unreadable := partitionlog.TopicIDOf(s.in.FS, s.in.Dir)
 	s.check(unreadable)
 	s.foreign = unreadable == nil && !similarIDs(id, s.in.Config.TopicID)
 	if err := s.Settle(s.in.FS); err != nil {
@@ -26,7 +27,7 @@ func (s *Salvage) readDirectory() (err error) {
 	if s.names, err = s.in.FS.List(s.in.Dir); err != nil && !vfs.IsNotExist(err) {
 		return err
 	}
-	id, _ = TopicIDOf(s.in.FS, s.in.Dir) // Settle may have replaced the directory.
+	id, _ = partitionlog.TopicIDOf(s.in.FS, s.in.Dir) // Settle may have replaced the directory.
 	if s.in.State != nil && !s.state.Shared.NoDirectory && id != s.in.Config.TopicID {
 		s.harmless(format.NameMetadata, "it is missing, damaged or that of another topic")
 	}
@@ -67,7 +68,7 @@ func (s *Salvage) Settle(fs vfs.FS) error {
 	if s.in.State == nil || s.foreign {
 		return nil
 	}
-	return Settle(fs, s.in.Dir, s.in.Config, s.in.State)
+	return partitionlog.Settle(fs, s.in.Dir, s.in.Config, s.in.State)
 }
 
 func (s *Salvage) has(name string) bool {
@@ -107,7 +108,7 @@ func (s *Salvage) numbered(suffix string) (numbers []protocol.Offset) {
 }
 
 func (s *Salvage) fileBytes(base protocol.Offset) int64 {
-	info, err := s.in.FS.Stat(path.Join(s.in.Dir, format.FileName(base, format.SuffixLog)))
+	info, err := s.in.FS.Stat(format.LogPath(s.in.Dir, base))
 	if err != nil || s.foreign {
 		return 0
 	}
@@ -118,25 +119,26 @@ func (s *Salvage) fileBytes(base protocol.Offset) int64 {
 // stale, the manifest and the files may know more than it.
 func (s *Salvage) listSegments(manifest []format.ManifestEntry) {
 	stale, active := s.in.Tail.Stale, &s.state.Active
-	known := map[protocol.Offset]*salvageSegment{}
+	known := map[protocol.Offset]*listedSegment{}
 	for _, e := range s.state.Shared.Closed {
-		known[e.Base] = &salvageSegment{ManifestEntry: e, ranges: s.state.Shared.Between(e.Base, e.End)}
+		known[e.Base] = &listedSegment{ManifestEntry: e, ranges: s.state.Shared.Between(e.Base, e.End)}
 	}
 	bases := append(s.numbered(format.SuffixLog), active.Base)
 	if active.Size > 0 {
-		e := format.ManifestEntry{Base: active.Base, End: s.state.End, SealedInfo: format.SealedInfo{Size: active.Size, Mark: active.Current}}
+		e := format.ManifestEntry{Base: active.Base, End: s.state.End}
+		e.Size, e.Mark = active.Size, active.Current
 		e.Known = !stale || s.fileBytes(e.Base) <= e.Size
-		known[e.Base] = &salvageSegment{ManifestEntry: e, ranges: s.state.Shared.Between(e.Base, e.End)}
+		known[e.Base] = &listedSegment{ManifestEntry: e, ranges: s.state.Shared.Between(e.Base, e.End)}
 	}
 	for _, e := range manifest {
 		if stale || known[e.Base] == nil && e.End <= active.Base {
-			known[e.Base] = &salvageSegment{ManifestEntry: e}
+			known[e.Base] = &listedSegment{ManifestEntry: e}
 		}
 	}
 	bases = append(slices.AppendSeq(bases, maps.Keys(known)), openEnd)
 	slices.Sort(bases)
 	for base := s.state.First; base != openEnd; base = s.segments[len(s.segments)-1].End {
-		segment := cmp.Or(known[base], new(salvageSegment))
+		segment := cmp.Or(known[base], new(listedSegment))
 		segment.Base, segment.fileBytes = base, s.fileBytes(base)
 		if !stale && base >= s.state.End {
 			segment.End, segment.fileBytes = openEnd, 0
@@ -150,7 +152,7 @@ func (s *Salvage) listSegments(manifest []format.ManifestEntry) {
 }
 
 // readHole reads <base>.erased. If its batch is damaged, a repair may have put that into the segment again.
-func (s *Salvage) readHole(segment *salvageSegment) {
+func (s *Salvage) readHole(segment *listedSegment) {
 	data := s.read(format.FileName(segment.Base, format.SuffixErased), format.MaxSegmentBytes)
 	hole := format.ParseErasure(data, int64(len(data)))
 	if hole == nil {
@@ -168,7 +170,7 @@ func (s *Salvage) readHole(segment *salvageSegment) {
 
 // checkIndexes compares the index files of a segment with their checksums, and notes the aborted
 // transactions. The other two indexes are written lazily, so they may be short.
-func (s *Salvage) checkIndexes(segment *salvageSegment) {
+func (s *Salvage) checkIndexes(segment *listedSegment) {
 	if !segment.Known && segment.Base != s.state.Active.Base && segment.Base < s.state.End {
 		s.txns.knownFrom = segment.End
 	}
@@ -211,29 +213,31 @@ func (s *Salvage) readRemote() error {
 		return nil
 	}
 	for _, number := range s.numbered(format.SuffixRemote) {
-		table := parseRemoteFile(s.read(format.RemoteName(uint64(number)), maxRemoteBytes))
-		if table != nil && (table.number == wanted || table.number > wanted && s.in.Tail.Stale) {
-			s.remote = table.from(s.state.RemoteStart)
+		data := s.read(format.RemoteName(uint64(number)), partitionlog.MaxRemoteBytes)
+		table := partitionlog.ParseRemoteFile(data)
+		if table != nil && (table.Number == wanted || table.Number > wanted && s.in.Tail.Stale) {
+			s.remote = table.From(s.state.RemoteStart)
 		}
 	}
 	if s.remote != nil || wanted == 0 {
 		return nil
 	}
-	var uploaded []RemoteSegment
+	var uploaded []partitionlog.RemoteSegment
 	if s.in.ListBucket != nil && !s.in.IgnoreBucket {
 		listed, err := s.in.ListBucket()
 		if err != nil {
 			return fmt.Errorf("%s is damaged, and the bucket cannot replace it: %w", format.RemoteName(wanted), err)
 		}
-		uploaded = slices.DeleteFunc(listed, func(r RemoteSegment) bool {
+		uploaded = slices.DeleteFunc(listed, func(r partitionlog.RemoteSegment) bool {
 			return r.End <= s.state.RemoteStart || r.End > s.state.End
 		})
 	}
-	f := SalvageFinding{
-		File: path.Join(s.in.Dir, format.RemoteName(wanted)), Reason: "the table of remote segments is missing or damaged",
+	f := Finding{
+		File:   path.Join(s.in.Dir, format.RemoteName(wanted)),
+		Reason: "the table of remote segments is missing or damaged",
 	}
-	s.remote = recoverRemoteTable(wanted, uploaded, s.state.RemoteStart, s.state.Start)
-	if kept := min(s.remote.start, s.state.Start); s.state.RemoteStart < kept {
+	s.remote = partitionlog.RecoverRemoteTable(wanted, uploaded, s.state.RemoteStart, s.state.Start)
+	if kept := min(s.remote.Start, s.state.Start); s.state.RemoteStart < kept {
 		f.Base, f.Next = s.state.RemoteStart, kept
 	}
 	s.add(f)
@@ -241,7 +245,7 @@ func (s *Salvage) readRemote() error {
 }
 
 // Describes reports whether a State that does not name its directory agrees with the files in dir.
-func Describes(checkpoint State, fs vfs.FS, dir string) bool {
+func Describes(checkpoint partitionlog.State, fs vfs.FS, dir string) bool {
 	s, err := format.DecodeState(checkpoint)
 	if err != nil || s.Shared.Used() {
 		return false
@@ -250,7 +254,7 @@ func Describes(checkpoint State, fs vfs.FS, dir string) bool {
 		text, _ := vfs.ReadFile(fs, path.Join(dir, format.NameEpochs), format.MaxEpochsFileBytes)
 		return bytes.Equal(text, s.Epochs.File())
 	}
-	file, err := fs.Open(path.Join(dir, format.FileName(s.Active.Base, format.SuffixLog)))
+	file, err := fs.Open(format.LogPath(dir, s.Active.Base))
 	if err != nil {
 		return false
 	}

@@ -1,4 +1,4 @@
-package partitionlog
+package logsalvage
 
 import (
 	"cmp"
@@ -17,8 +17,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// salvageGap is a range of offsets for which no intact batch was found.
-type salvageGap struct {
+// gap is a range of offsets for which no intact batch was found.
+type gap struct {
 	base, next   protocol.Offset
 	file, reason string
 	estimated    bool
@@ -36,12 +36,12 @@ func OffsetsWithin(bytes int64) protocol.Offset {
 // A transaction marker has minMarkerBytes, and some more with a delete horizon.
 const minMarkerBytes, maxMarkerBytes = 78, 96
 
-// salvageWalk is one pass over a log. inPlace says that a batch is where a start looks for it.
-type salvageWalk struct {
+// walker is one pass over a log. inPlace says that a batch is where a start looks for it.
+type walker struct {
 	*Salvage
 	ctx     context.Context
-	onBatch func(segment *salvageSegment, b batch.Batch, inPlace bool) error
-	onGap   func(segment *salvageSegment, g salvageGap) error
+	onBatch func(segment *listedSegment, b batch.Batch, inPlace bool) error
+	onGap   func(segment *listedSegment, g gap) error
 
 	latest    protocol.LeaderEpoch
 	explained int64 // the lost entries after the last intact batch whose offsets are known
@@ -49,7 +49,7 @@ type salvageWalk struct {
 }
 
 // walk passes on the batches and the gaps of a segment.
-func (w *salvageWalk) walk(segment *salvageSegment) error {
+func (w *walker) walk(segment *listedSegment) error {
 	file := w.openCursor(segment)
 	defer file.close()
 	from, err := w.passHole(segment)
@@ -57,7 +57,7 @@ func (w *salvageWalk) walk(segment *salvageSegment) error {
 		return err
 	}
 	for want, position := from.Offset, from.Position; want < segment.End; {
-		g := salvageGap{base: want, next: segment.End}
+		g := gap{base: want, next: segment.End}
 		b, inPlace := w.find(file, &g, position)
 		err := cmp.Or(w.err, w.ctx.Err())
 		switch {
@@ -81,12 +81,12 @@ func (w *salvageWalk) walk(segment *salvageSegment) error {
 }
 
 // passHole passes on the erased beginning of a segment, and returns its end.
-func (w *salvageWalk) passHole(segment *salvageSegment) (end format.Boundary, err error) {
+func (w *walker) passHole(segment *listedSegment) (end format.Boundary, err error) {
 	if segment.hole == nil {
 		return format.Boundary{Offset: segment.Base}, nil
 	}
 	if cut := segment.hole.Cut.Offset; cut > segment.Base {
-		err = w.onGap(segment, salvageGap{base: segment.Base, next: cut})
+		err = w.onGap(segment, gap{base: segment.Base, next: cut})
 	}
 	if err == nil && segment.rest != nil {
 		err = w.onBatch(segment, segment.rest, false)
@@ -95,10 +95,10 @@ func (w *salvageWalk) passHole(segment *salvageSegment) (end format.Boundary, er
 }
 
 // finish passes on the gap at the end of the log, if there is one.
-func (w *salvageWalk) finish(segment *salvageSegment, g salvageGap) error {
+func (w *walker) finish(segment *listedSegment, g gap) error {
 	t := &w.in.Tail
 	if g.next = max(g.base, w.state.End, t.MinEnd); w.remote != nil {
-		g.next = max(g.next, w.remote.end)
+		g.next = max(g.next, w.remote.End)
 	}
 	if g.estimated = t.LostBytes >= batch.HeaderSize && (t.Stale || w.explained < t.LostEntries); g.estimated {
 		g.next += OffsetsWithin(t.LostBytes)
@@ -112,7 +112,7 @@ func (w *salvageWalk) finish(segment *salvageSegment, g salvageGap) error {
 
 // find returns the batch at the beginning of g. If there is none, it ends g where there may be one again.
 // position is that of the batch in the segment, or negative if it is not known.
-func (w *salvageWalk) find(file *salvageCursor, g *salvageGap, position int64) (b batch.Batch, inPlace bool) {
+func (w *walker) find(file *cursor, g *gap, position int64) (b batch.Batch, inPlace bool) {
 	segment, t := file.segment, &w.in.Tail
 	g.file, g.reason = file.name, "batches are damaged or missing"
 	if r := segment.ranges.Holding(g.base); r != nil {
@@ -160,11 +160,11 @@ func (w *salvageWalk) find(file *salvageCursor, g *salvageGap, position int64) (
 }
 
 // accepts checks what the CRC of a batch does not cover.
-func (w *salvageWalk) accepts(segment *salvageSegment, h batch.Header, want protocol.Offset) bool {
+func (w *walker) accepts(segment *listedSegment, h batch.Header, want protocol.Offset) bool {
 	return h.BaseOffset == want && h.LastOffset < segment.End && w.hasEpoch(want, h.NextOffset(), h.LeaderEpoch)
 }
 
-func (w *salvageWalk) hasEpoch(base, next protocol.Offset, epoch protocol.LeaderEpoch) bool {
+func (w *walker) hasEpoch(base, next protocol.Offset, epoch protocol.LeaderEpoch) bool {
 	if base >= w.state.End {
 		return epoch >= max(w.latest, w.state.Epochs.Latest())
 	}
@@ -178,12 +178,12 @@ func (s *Salvage) check(err error) {
 	}
 }
 
-func (w *salvageWalk) take(size int) batch.Batch {
+func (w *walker) take(size int) batch.Batch {
 	w.buffer = slices.Grow(w.buffer[:0], size)
 	return w.buffer[:size]
 }
 
-func (w *salvageWalk) findShared(store *sharedlog.Store, group wal.GroupID, g *salvageGap) batch.Batch {
+func (w *walker) findShared(store *sharedlog.Store, group wal.GroupID, g *gap) batch.Batch {
 	found, err := store.Find(group, g.base)
 	if w.check(err); err != nil {
 		for _, stretch := range store.Stretches(sharedlog.Claim{Group: group, Base: g.base, Next: g.next}) {
@@ -213,7 +213,7 @@ func (w *salvageWalk) findShared(store *sharedlog.Store, group wal.GroupID, g *s
 }
 
 // findRemains looks among the damaged entries. The batch in one may be intact, or tell its offsets.
-func (w *salvageWalk) findRemains(segment *salvageSegment, g *salvageGap) batch.Batch {
+func (w *walker) findRemains(segment *listedSegment, g *gap) batch.Batch {
 	for _, b := range w.in.Tail.Remains {
 		if b.BaseOffset() != g.base {
 			continue
@@ -236,7 +236,7 @@ func countAgrees(h batch.Header) bool {
 }
 
 // endWith ends a gap with the damaged batch at its beginning. No single field decides that it is no marker.
-func (g *salvageGap) endWith(h batch.Header) {
+func (g *gap) endWith(h batch.Header) {
 	g.next = min(g.next, h.NextOffset())
 	g.noMarker = h.Count > 1 || h.Count == 1 && !h.IsControl() &&
 		(!h.IsTransactional() || h.BaseSequence != batch.NoSequence || h.Size > maxMarkerBytes)
