@@ -3,7 +3,6 @@ package partitionlog
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"path"
 	"strings"
 
@@ -40,7 +39,7 @@ func Remove(fs vfs.FS, dir string, topicID [16]byte) error {
 
 // removeLog removes the directory itself.
 func removeLog(fs vfs.FS, dir string, topicID [16]byte) error {
-	mark := crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), format.Castagnoli)
+	mark := strayMark(dir, topicID)
 	to := deletedName(dir, mark)
 	err := fs.Rename(dir, to)
 	for ; vfs.IsExist(err); err = fs.Rename(dir, to) { // what an earlier removal had to leave

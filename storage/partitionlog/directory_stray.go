@@ -40,7 +40,7 @@ func setAside(fs vfs.FS, dir string, mark uint32) (string, error) {
 	}
 }
 
-// strayMark returns the number in the first name that SetAside tries.
+// strayMark returns the number in the first name that SetAside, or Remove, tries.
 func strayMark(dir string, topicID [16]byte) uint32 {
 	return crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), format.Castagnoli)
 }

@@ -15,10 +15,10 @@
 //	<offset>.index            8 bytes for about every index interval: last offset of a batch - base, position
 //	<offset>.timeindex        12 bytes: largest timestamp so far, offset that has it - base
 //	<offset>.txnindex         34 bytes for each aborted transaction whose marker is in the segment
-//	<offset>.snapshot         producer table (checkpoint_producers.go)
+//	<offset>.snapshot         producer table
 //	leader-epoch-checkpoint   text: version 0, number of entries, "epoch start" lines
 //	partition.metadata        text: version 0, topic id
-//	chronik-segments          not Kafka's: the manifest of closed segments (checkpoint_manifest.go)
+//	chronik-segments          not Kafka's: the manifest of closed segments
 //	chronik-compaction        not Kafka's: how far compaction has come (compaction_progress.go)
 //	chronik-purged            not Kafka's: empty; shows that a missing chronik-compaction is lost
 //	chronik-given-up          not Kafka's: fillers that the cluster has yet to confirm (given_up.go)
@@ -58,12 +58,35 @@
 // applies the later WAL entries again. After the failure of an actor alone, readers of older views may still
 // use the files. So mode Rebuild moves only the logical end back; the same bytes are then written to the same
 // positions, and segments roll where the files show that they rolled before. If the bytes differ, because
-// another replica has compacted more, the log continues in new segments (snapshot_divergence.go).
+// another replica has compacted more, the log continues in new segments (local_replay.go).
 //
 // Removed segments leave the View at once. Checkpointed unlinks their files, without Kafka's renaming to
 // .deleted and its delay: readers that are sending from a file hold it open, and the next Boot finishes a
 // removal that a crash has interrupted, since the State names the first segment. Appends wait for the names
 // to go, but not for the kernel to free the files, unless many go at once (vfs.Remover).
+//
+// # Parts
+//
+// A Log has the lock, the offsets and the leader epochs, and publishes the views. Its parts own the rest:
+//
+//	localLog             local_*.go              the segments: where a batch goes, what is unsynced or retired
+//	  activeSegment      local_active.go         the index of the last segment, and the writes to its file
+//	  replay             local_replay.go         what the files hold beyond the end after a Rebuild
+//	  attachment         shared_attachment.go    the share of the log in the limits of its shard
+//	producerTracker      producers_tracker.go    the producer table, its end, and the open transactions
+//	RemoteTable          remote_table.go         the segments in a bucket
+//	eviction             remote_evict.go         which of them may leave the local disk
+//	compactionDeadline   compaction_deadline.go  when a pass is due whatever the dirty ratio is
+//	compactionLimits     compaction_state.go     the offsets that compaction must not pass
+//	restore              snapshot_receiver.go    the chunks of a snapshot transfer so far
+//	futureLog            snapshot_future_log.go  the second log of a full re-replication
+//
+// The packages below this one know no Log, except that logsalvage tries to open one:
+//
+//	internal/format      the layouts of the files and of the State
+//	internal/producers   the producer table and its snapshots
+//	internal/filecache   the bounds on open files and loaded indexes
+//	logsalvage           rewrites the damaged log of a stopped node
 //
 // # Erasure
 //
@@ -87,7 +110,7 @@
 //
 // # Transactions
 //
-// The log tracks open transactions (transactions.go). The first record of the oldest one is the last stable
+// The log tracks open transactions (producerTracker). The first record of the oldest one is the last stable
 // offset, where ReadCommitted ends. Aborted records stay in the log until compaction removes them; an index
 // entry for each aborted transaction (index_aborted.go) tells readers to skip them. All of that follows from
 // the batches alone, so every replica has it, even after a snapshot transfer.
@@ -126,7 +149,7 @@
 //
 // So segment sizes, retention, indexes and searches do not depend on where the bytes are. Readers get a file
 // that joins the parts (shared_read.go). The State names the ranges and carries a small producer table
-// (shared_state.go), so a checkpoint usually touches no file of the partition. The exceptions are aborted
+// (format.SharedState), so a checkpoint usually touches no file of the partition. The exceptions are aborted
 // transactions, large producer tables, changed remote segments, and the batches of a snapshot transfer or of
 // a busy compacted log.
 //
@@ -168,10 +191,26 @@
 // State and the manifest have one for each, and an index that does not match is replaced by a scan. So a
 // damaged index costs time; a damaged batch is a *CorruptError and is never served.
 //
-// Damage goes into a list of the node (damage.go), and a Repair replaces it with copies of its batches
-// (damage_repair.go). Scans step over damaged and missing batches of the shared log (shared_missing.go).
+// # Repair of a damaged batch
 //
-// If no copy is intact, a Salvage replaces the damaged batches of a stopped node with fillers (salvage.go).
+// All replicas have the same committed batches, so a copy fits in the place of a damaged one. No offset or
+// position changes, and the rest of the log is served meanwhile. actors/partition/refetch drives the repair:
+//
+//	any read  span.skipDamage     a batch fails its checks; narrow finds the next intact one (damage_extent.go)
+//	any read  Segment.report      lists the range as a Damage of the shard, and wakes refetch (damage.go)
+//	refetch   Shared.BeginRepair  fixes the offsets and the bytes to replace (damage_repair.go)
+//	refetch   ReadOwn, ReadCopy,  gets a Copy from the same place again, from another replica, or from the
+//	          ReadBucket          bucket (damage_sources.go)
+//	refetch   Repair.Take         keeps the batches whose checksums, epochs, offsets and sizes fit
+//	refetch   Repair.Write        once all are there, writes them over the damage, reads them back, fsyncs
+//	                              them and takes the Damage off the list (damage_write.go)
+//
+// A damaged batch in the shared log is reported by reportBatch, and scans step over it (shared_missing.go).
+// Its copy goes into the segment file, as in a Sort.
+//
+// If an intact copy does not fit, as after compaction, the log is Unpatchable and a Recopy replaces all of it
+// (snapshot_recopy.go). If no copy is intact, logsalvage replaces the batches of a stopped node with fillers,
+// which are served once the cluster has confirmed the loss (given_up.go).
 //
 // # Truncation
 //
@@ -183,8 +222,8 @@
 // Only read_verifications.go reads the clock. It does not decide when to delete: View.Expired says which
 // offset retention would move the log start to, and the caller makes that a command that all replicas apply.
 //
-// It imports protocol, protocol/batch, internal/bytereader, storage/vfs, storage/sharedlog and the types of
-// storage/wal. Imported by the partition's machine and the readers of the request packages.
+// It imports protocol, its internal packages, storage/vfs, storage/sharedlog and the types of storage/wal.
+// Imported by the partition's machine and the readers of the request packages.
 //
 // This package is not part of the supported API.
 package partitionlog

@@ -14,7 +14,7 @@ type Doubt struct {
 	Origin
 	Group      wal.GroupID
 	Base, Next protocol.Offset
-	// IsGivenUp is set for the fillers of a salvage (given_up.go), and unset for a difference (digest.go).
+	// IsGivenUp is set for the fillers of a salvage (given_up.go), and unset for a difference (scrub_digest.go).
 	IsGivenUp bool
 
 	// These are guarded by Shared.mu.

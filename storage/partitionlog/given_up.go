@@ -20,8 +20,6 @@ import (
 //
 // So the salvage lists the ranges that it fills in the file chronik-given-up. Each is a Doubt, and fails
 // reads as damage does, until actors/partition/refetch has the replica copied again or calls ConfirmLoss.
-//
-//	| version 1 | (base i64, next i64)... | CRC-32C |    big endian
 
 // doubtGivenUp lists the ranges of a log that has just been registered.
 func (o *opening) doubtGivenUp() {

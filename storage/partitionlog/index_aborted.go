@@ -169,14 +169,7 @@ type abortedScan struct {
 }
 
 func (a *abortedScan) segment(sp *span) error {
-	file, err := sp.acquire()
-	if err != nil {
-		return err
-	}
-	defer file.Release()
-	r := sp.scan(file.File, format.ScanBufferSize)
-	defer r.Close()
-	return sp.walk(&r, nil, -1, func(h *batch.Header, at SegmentPosition) (bool, error) {
+	onBatch := func(r *format.Scanner, h *batch.Header, at SegmentPosition) (bool, error) {
 		if r.Unreadable != nil && h.LastOffset < sp.view.start {
 			a.open = nil // as after a segment that retention has removed
 			return true, nil
@@ -197,7 +190,8 @@ func (a *abortedScan) segment(sp *span) error {
 		}
 		a.take(h, kind)
 		return true, nil
-	})
+	}
+	return sp.walkFile(format.ScanBufferSize, nil, -1, onBatch)
 }
 
 // take goes over one transactional batch.

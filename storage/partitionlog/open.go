@@ -61,7 +61,7 @@ type opening struct {
 	fresh bool // there is no state
 	bases []protocol.Offset
 	// between are the segments whose base lies inside a segment of the manifest. They are left over from a
-	// snapshot transfer; see snapshot_divergence.go.
+	// snapshot transfer; see local_replay.go.
 	between []protocol.Offset
 	named   map[string]bool // everything in the directory
 
@@ -71,35 +71,13 @@ type opening struct {
 }
 
 func (o *opening) run() error {
-	if err := o.findShared(); err != nil {
-		return err
-	}
-	if err := o.openDirectory(); err != nil {
-		return err
-	}
-	if o.fresh && o.named[format.NameEpochs] {
-		return o.refuse()
-	}
-	if err := o.loadProducers(); err != nil {
-		return err
-	}
-	if err := o.loadRemote(); err != nil {
-		return err
-	}
-	if err := o.openSealed(); err != nil {
-		return err
-	}
-	if err := o.openActive(); err != nil {
-		return err
-	}
-	if err := o.repairDerivedFiles(); err != nil {
-		return err
-	}
-	if err := o.clearOthers(); err != nil {
-		return err
-	}
-	if err := o.loadErasures(); err != nil {
-		return err
+	for _, step := range [...]func() error{
+		o.findShared, o.openDirectory, o.refuseWithoutState, o.loadProducers, o.loadRemote, o.openSealed,
+		o.openActive, o.repairDerivedFiles, o.clearOthers, o.loadErasures,
+	} {
+		if err := step(); err != nil {
+			return err
+		}
 	}
 	o.loadGivenUp()
 	l := o.log
@@ -155,9 +133,12 @@ func (o *opening) openDirectory() error {
 	return o.list()
 }
 
-// refuse returns why a log that was checkpointed is not opened without a state. It would begin at offset 0
+// refuseWithoutState fails for a log that was checkpointed and has no state. It would begin at offset 0
 // again and its files would be removed.
-func (o *opening) refuse() error {
+func (o *opening) refuseWithoutState() error {
+	if !o.fresh || !o.named[format.NameEpochs] {
+		return nil
+	}
 	what := "records"
 	text, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(format.NameEpochs), format.MaxEpochsFileBytes)
 	if err == nil {

@@ -3,11 +3,13 @@ package partitionlog
 import (
 	"bytes"
 	"encoding/binary"
+	"hash/crc32"
 	"math"
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
@@ -131,5 +133,28 @@ func TestSnapshotKeepsAllFiveBatches(t *testing.T) {
 	}
 	if !bytes.Equal(producers.EncodeSnapshot(&back.table), producers.EncodeSnapshot(&table.table)) {
 		t.Error("the table differs")
+	}
+}
+
+// kafkaSnapshot is a snapshot as Kafka lays it out: producer 1, epoch 2, sequence 3, offset 4, delta 1,
+// timestamp 5, coordinator epoch 6, no transaction.
+func kafkaSnapshot() []byte {
+	body := []byte{0, 0, 0, 1}
+	body = binary.BigEndian.AppendUint64(body, 1)
+	body = append(body, 0, 2, 0, 0, 0, 3)
+	body = binary.BigEndian.AppendUint64(body, 4)
+	body = append(body, 0, 0, 0, 1)
+	body = binary.BigEndian.AppendUint64(body, 5)
+	body = append(body, 0, 0, 0, 6)
+	body = binary.BigEndian.AppendUint64(body, math.MaxUint64)
+	return append(binary.BigEndian.AppendUint32([]byte{0, 1}, crc32.Checksum(body, format.Castagnoli)), body...)
+}
+
+func TestKafkasSnapshotAnswersDuplicates(t *testing.T) {
+	table, err := producers.ParseSnapshot(kafkaSnapshot(), 10)
+	must(t, err)
+	original, err := (&Producers{*table}).CheckSequence(1, 2, 2, 3)
+	if err != nil || original == nil || *original != (BatchMeta{3, 4, 3, 5}) {
+		t.Errorf("got %+v, %v", original, err)
 	}
 }

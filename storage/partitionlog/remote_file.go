@@ -11,7 +11,7 @@ import (
 // <number>.remote, which a flush writes when the number has changed:
 //
 //	version   uint8    1
-//	table     remoteTable.encode
+//	table     RemoteTable.encode
 //	CRC-32C   uint32   of everything before
 const (
 	remoteVersion = 1
@@ -22,7 +22,7 @@ const (
 // File returns the content of the file of a table.
 func (t *RemoteTable) File() []byte { return format.WithChecksum(t.encode([]byte{remoteVersion})) }
 
-// ParseRemoteFile reads what file writes. It returns nil if that is damaged.
+// ParseRemoteFile reads what File writes. It returns nil if that is damaged.
 func ParseRemoteFile(data []byte) *RemoteTable {
 	d := format.Checked(data, remoteVersion)
 	if table := decodeTable(&d); d.Done() {

@@ -106,6 +106,21 @@ func (sp *span) walk(r *format.Scanner, x format.OffsetIndex, i int, fn headerFu
 	return err
 }
 
+// scannedFunc is a headerFunc that gets the scanner too.
+type scannedFunc func(r *format.Scanner, h *batch.Header, at SegmentPosition) (more bool, err error)
+
+// walkFile opens the segment for a walk that reads fill bytes at once.
+func (sp *span) walkFile(fill int, x format.OffsetIndex, i int, fn scannedFunc) error {
+	file, err := sp.acquire()
+	if err != nil {
+		return err
+	}
+	defer file.Release()
+	r := sp.scan(file.File, fill)
+	defer r.Close()
+	return sp.walk(&r, x, i, func(h *batch.Header, at SegmentPosition) (bool, error) { return fn(&r, h, at) })
+}
+
 func (sp *span) firstOfWalk(
 	r *format.Scanner, x format.OffsetIndex, i int,
 ) (batch.Header, SegmentPosition, error) {

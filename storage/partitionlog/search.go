@@ -73,24 +73,18 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 	if start := sp.view.start; start > sp.base {
 		first = max(first, x.Offsets.Floor(int32(start-sp.base)))
 	}
-	file, err := sp.acquire()
-	if err != nil {
-		return result, false, err
-	}
-	defer file.Release()
-	r := sp.scan(file.File, probeSize)
-	defer r.Close()
-	err = sp.walk(&r, x.Offsets, first, func(h *batch.Header, at SegmentPosition) (bool, error) {
+	onBatch := func(r *format.Scanner, h *batch.Header, at SegmentPosition) (bool, error) {
 		if h.MaxTimestamp < ms || h.LastOffset < sp.view.start {
 			return true, nil
 		}
-		err := sp.records(&r, h, at, func(record batch.Record) bool {
+		err := sp.records(r, h, at, func(record batch.Record) bool {
 			found = record.Timestamp >= ms
 			result = recordAt{record.Offset, record.Timestamp, h.LeaderEpoch}
 			return !found
 		})
 		return !found, err
-	})
+	}
+	err = sp.walkFile(probeSize, x.Offsets, first, onBatch)
 	return result, found, err
 }
 
@@ -183,20 +177,13 @@ func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordA
 	if err != nil {
 		return best, err
 	}
-	file, err := sp.acquire()
-	if err != nil {
-		return best, err
-	}
-	defer file.Release()
-	r := sp.scan(file.File, probeSize)
-	defer r.Close()
 	best.timestamp = batch.NoTimestamp
-	err = sp.walk(&r, x.Offsets, x.Offsets.Floor(int32(from-sp.base)),
-		func(h *batch.Header, at SegmentPosition) (bool, error) {
+	err = sp.walkFile(probeSize, x.Offsets, x.Offsets.Floor(int32(from-sp.base)),
+		func(r *format.Scanner, h *batch.Header, at SegmentPosition) (bool, error) {
 			if h.LastOffset < from || h.MaxTimestamp <= best.timestamp {
 				return true, nil
 			}
-			err := sp.records(&r, h, at, func(record batch.Record) bool {
+			err := sp.records(r, h, at, func(record batch.Record) bool {
 				if record.Timestamp > best.timestamp {
 					best = recordAt{record.Offset, record.Timestamp, h.LeaderEpoch}
 				}

@@ -72,7 +72,7 @@ type files struct {
 	swapped bool
 	// absent is set while the directory of a new log is not created yet.
 	absent atomic.Bool
-	// received is the end of the last snapshot transfer to a compacted log; see compaction_received.go.
+	// received is the end of the last snapshot transfer to a compacted log; see compaction_purge.go.
 	received atomic.Int64
 	// snapshot is the producer snapshot that is on disk and durable, nil if there is none.
 	snapshot atomic.Pointer[snapshotRef]
@@ -83,7 +83,7 @@ type files struct {
 	issued    issuedStates
 	snapshots numberedFiles
 	remotes   numberedFiles
-	obsolete  []protocol.Offset // segments that are of no use, see snapshot_divergence.go
+	obsolete  []protocol.Offset // segments that are of no use, see local_replay.go
 }
 
 // snapshotRef names a producer snapshot and says which version of the table it holds.
@@ -131,7 +131,7 @@ type Segment struct {
 	diverged bool
 	// inherited says that the State which Open got has bytes in the file.
 	inherited bool
-	// longer says that the file continues beyond the segment, which is closed (snapshot_divergence.go).
+	// longer says that the file continues beyond the segment, which is closed (local_replay.go).
 	longer atomic.Bool
 	// shared are the parts of the segment that lie in the shared log; see sharedRanges.
 	shared atomic.Pointer[format.SharedRanges]

@@ -30,7 +30,7 @@ import (
 //	  full                   uint8    1: full re-replication, see snapshot_future_log.go
 //	  the rest               as in kind 1
 //	kind 5, header of a log that has had segments in a bucket, in place of kind 1; its start is the local one
-//	  table                  remoteTable.encode
+//	  table                  RemoteTable.encode
 //	  the rest               as in kind 4, where purged may be 0
 //	kind 6, header of a log whose local records wait for their eviction (remote_evict.go), in place of kind 5
 //	  eviction offset        varint
@@ -40,7 +40,7 @@ import (
 //	kind 2, batches          whole record batches as they are in the segments, contiguous from chunk to chunk
 //	kind 3, producers, after all batches
 //	  last                   uint8    1 in the last chunk, else 0
-//	  part of the content of a producer snapshot file (checkpoint_producers.go)
+//	  part of the content of a producer snapshot file (internal/producers)
 //
 // What Have returns:
 //

@@ -13,6 +13,21 @@ import (
 
 // futureLog is the state of a full re-replication.
 //
+// A replica whose log ends below the sender's purged offset (compaction_purge.go) cannot continue from its
+// end: some of its records may have been deleted or aborted, and the tombstones and markers that say so are
+// gone. So it receives the whole log again, in a second directory:
+//
+//	orders-3             the current log: it still serves reads and takes the entries that are applied
+//	orders-3.1-future    the future log; or .2-future
+//
+// The future log is restored like the log of a new replica. Then its State, which names the directory, is
+// written to the WAL. After that PromoteFuture deletes the old directory and renames the future one. If a
+// crash comes between these two steps, Open does so.
+//
+// After an earlier crash the State does not name the directory, and Open deletes it. There are two names
+// because the State of one future log may still be the last in the WAL when the next re-replication begins.
+// Kafka uses the suffix -future for the same purpose.
+//
 // Invariant: a new future log never gets the directory that the last State may name.
 type futureLog struct {
 	before *View // of the current log when the future log began

@@ -151,20 +151,14 @@ func (sp *span) indexBelow(end protocol.Offset) (b format.IndexBuilder, next pro
 		b.Times, b.FirstTimestamp = b.Times.With(x.Times.Timestamp(i), x.Times.Relative(i)), x.Times.Timestamp(0)
 		b.MaxTimestamp, b.MaxOffset = x.Times.Timestamp(i), sp.base+protocol.Offset(x.Times.Relative(i))
 	}
-	file, err := sp.acquire()
-	if err != nil {
-		return b, 0, err
-	}
-	defer file.Release()
-	r := sp.scan(file.File, format.ScanBufferSize)
-	defer r.Close()
-	err = sp.walk(&r, x.Offsets, entry, func(h *batch.Header, at SegmentPosition) (bool, error) {
+	onBatch := func(r *format.Scanner, h *batch.Header, at SegmentPosition) (bool, error) {
 		if h.NextOffset() <= end && at+SegmentPosition(h.Size) > b.Size {
 			b.Size, next = at, h.NextOffset() // The hole of an erasure may begin before the entry.
-			addScanned(&b, &r, h, int(sp.files.indexInterval.Load()))
+			addScanned(&b, r, h, int(sp.files.indexInterval.Load()))
 		}
 		return h.NextOffset() < end, nil
-	})
+	}
+	err = sp.walkFile(format.ScanBufferSize, x.Offsets, entry, onBatch)
 	b.Aborted = x.Aborted[:x.Aborted.Reaching(next)*format.AbortedEntrySize]
 	b.Current, b.Indexes = b.Mark(), format.Indexes{}
 	return b, next, err

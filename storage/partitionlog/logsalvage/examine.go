@@ -28,7 +28,7 @@ type Input struct {
 	Tail Tail
 	// IgnoreBucket gives up damaged batches even if they were uploaded.
 	IgnoreBucket bool
-	// NeedsConfirmation keeps the fillers from being served until the cluster agrees; see given_up.go.
+	// NeedsConfirmation withholds the fillers until the cluster agrees; see partitionlog/given_up.go.
 	NeedsConfirmation bool
 
 	// The functions may be nil. ListBucket returns the uploaded segments, if their table is lost.

@@ -21,7 +21,7 @@ import (
 //	begun                uint8    1: nothing of what was begun last is durable yet
 //	end of the pass      varint   0: there is none
 //	cleaned up to        varint
-//	purged below         varint   version 3 only, see compaction_purge.go
+//	purged below         varint   version 3 only, see partitionlog/compaction_purge.go
 //	CRC-32C              uint32   of everything before
 //
 // Without the file the log counts as uncompacted, which costs a pass over it. Version 2 is written only if
@@ -86,7 +86,7 @@ type Pass struct {
 	Cleaned protocol.Offset // segments below it have been cleaned
 }
 
-// encode appends what decoder.pass reads.
+// encode appends what Decoder.pass reads.
 func (p *Pass) encode(data []byte) []byte {
 	data = append(binary.AppendUvarint(data, uint64(p.Limit)), Flag(p.Begun))
 	return AppendUvarints(data, p.End, p.Cleaned)
@@ -114,6 +114,7 @@ func (d *Decoder) pass() Pass {
 	return p
 }
 
+// ParseProgress reads what CompactionProgress.Encode writes.
 func ParseProgress(data []byte) (CompactionProgress, error) {
 	d := Checked(data, progressVersionPurge)
 	if d.Failed() {

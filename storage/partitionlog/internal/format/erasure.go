@@ -65,6 +65,7 @@ func (e *Erasure) Encode(rest batch.Batch) []byte {
 	return append(WithChecksum(data), rest...)
 }
 
+// Completed returns the erasure once its hole is wiped.
 func (e Erasure) Completed() *Erasure {
 	e.Wiped, e.Pending = Boundary{e.Start, e.End.Position}, false
 	return &e

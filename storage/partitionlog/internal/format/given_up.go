@@ -8,11 +8,15 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
+// The file chronik-given-up lists the ranges that a salvage has filled:
+//
+//	| version 1 | (base i64, next i64)... | CRC-32C |    big endian
 const (
 	givenUpVersion  = 1
 	maxGivenUpBytes = 16 << 20
 )
 
+// OffsetRange encloses the offsets from Base up to Next.
 type OffsetRange struct{ Base, Next protocol.Offset }
 
 func EncodeGivenUp(ranges []OffsetRange) []byte {

@@ -14,7 +14,7 @@ const MaxSegmentBytes = math.MaxInt32
 // Indexes are the three indexes of one segment. The value is immutable; a longer one may share its memory.
 type Indexes struct {
 	Offsets OffsetIndex
-	Times   timeIndex
+	Times   TimeIndex
 	Aborted AbortedIndex
 }
 
@@ -63,6 +63,7 @@ func (f IndexFile) Begins(data []byte) bool {
 	return len(data) >= f.Size && crc32.Checksum(data[:f.Size], Castagnoli) == f.CRC
 }
 
+// Contents returns what the three files hold.
 func (x Indexes) Contents() [3][]byte { return [...][]byte{x.Offsets, x.Times, x.Aborted} }
 
 // Reaches reports whether m describes at least as many entries as another mark of the segment.

@@ -21,6 +21,7 @@ type OffsetIndex []byte
 
 func (x OffsetIndex) Entries() int { return len(x) / OffsetEntrySize }
 
+// Relative returns the offset of entry i, counted from the base of the segment.
 func (x OffsetIndex) Relative(i int) int32 {
 	return int32(binary.BigEndian.Uint32(x[i*OffsetEntrySize:]))
 }

@@ -132,7 +132,7 @@ func (e Epochs) File() []byte {
 
 var errEpochsFile = errors.New("not a leader-epoch-checkpoint file of version 0")
 
-// ParseEpochs reads what format writes.
+// ParseEpochs reads what File writes.
 func ParseEpochs(text []byte) (Epochs, error) {
 	lines := bytes.Split(text, []byte("\n"))
 	if len(lines) < 3 || string(lines[0]) != "0" || len(lines[len(lines)-1]) != 0 {

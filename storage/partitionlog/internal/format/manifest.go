@@ -77,6 +77,7 @@ func EncodeManifest(entries []ManifestEntry) []byte {
 // minManifestEntry is the least number of bytes of an entry.
 const minManifestEntry = 15
 
+// ParseManifest reads what EncodeManifest writes.
 func ParseManifest(data []byte) ([]ManifestEntry, error) {
 	d := Checked(data, manifestVersionTransactions)
 	if d.Failed() {

@@ -112,3 +112,25 @@ func IsOurs(name string) bool {
 	_, _, numbered := ParseName(name)
 	return numbered || slices.Contains(fixedNames[:], name) || IsTemporary(name)
 }
+
+// FutureID identifies the directory of a future log, which is the target of a full re-replication.
+type FutureID byte
+
+func (r FutureID) Dir(dir string) string { return SiblingDir(dir, FutureSuffixes[r-1]) }
+
+// Bit returns the bit of r in futureLog.whole, or 0 for NoFuture.
+func (r FutureID) Bit() uint8 { return 1 << r &^ 1 }
+
+// Other returns the FutureID that is safe to use while a State that names r may be the last in the WAL.
+func (r FutureID) Other() FutureID {
+	if r == 1 {
+		return 2
+	}
+	return 1
+}
+
+// NoFuture is the FutureID of a State that does not belong to a future log.
+const NoFuture FutureID = 0
+
+// FutureSuffixes are the directory suffixes for the futureIDs 1 and 2.
+var FutureSuffixes = [...]string{".1-future", ".2-future"}

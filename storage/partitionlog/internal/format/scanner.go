@@ -26,9 +26,9 @@ type Scanner struct {
 	buffer *[ScanBufferSize]byte
 	at     Position // of buffer[0]
 	n      int
-	// Unreadable is the reason why the last header is only a substitute (span.substitute), or nil.
+	// Unreadable is the reason why the last header is only a substitute for damage, or nil.
 	Unreadable error
-	// HeadersOnly skips the CRCs, and makes damage an error that is not reported; see span.seek.
+	// HeadersOnly skips the CRCs, and makes damage an error that is not reported.
 	HeadersOnly bool
 }
 

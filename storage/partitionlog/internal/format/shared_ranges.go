@@ -15,6 +15,7 @@ func (r *SharedRange) Clip(b *sharedlog.Batch) {
 	b.At, b.Size, b.Base, b.Next = from, int(to-from), max(b.Base, r.Base), min(b.Next, r.Next)
 }
 
+// Missing reports whether the shared log lacks the batches; see MissingAddress.
 func (r *SharedRange) Missing() bool { return r.At < 0 }
 
 // SharedRange is a part of a segment whose batches are in the shared log and not in the segment's file.
@@ -25,10 +26,12 @@ type SharedRange struct {
 	At         sharedlog.Address // of the first batch
 }
 
+// Address returns where the shared log has the byte at a position of the segment.
 func (r *SharedRange) Address(position Position) sharedlog.Address {
 	return r.At + position - r.From
 }
 
+// Position is the inverse of Address.
 func (r *SharedRange) Position(at sharedlog.Address) Position { return r.From + at - r.At }
 
 // MissingAddress is the address of a range whose batches the shared log lacks, because their file is gone or

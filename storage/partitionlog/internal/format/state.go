@@ -45,9 +45,9 @@ const (
 //	                                 one before
 //	future                  uint8    from version 4 on: 1 or 2, the futureID of a future log;
 //	                                 in version 5 also 0, none
-//	remote number, start    varint, varint   from version 5 on, see remote_file.go
-//	eviction offset         varint   from version 6 on, see remote_evict.go
-//	shared state                     from version 7 on, see shared_state.go; the fields above may be 0
+//	remote number, start    varint, varint   from version 5 on, see partitionlog/remote_file.go
+//	eviction offset         varint   from version 6 on, see partitionlog/remote_evict.go
+//	shared state                     from version 7 on, see state_shared.go; the fields above may be 0
 //	CRC-32C                 uint32   of everything before
 //
 // Version 2 is written only while the producer table is behind the log, that is when a Restore was
@@ -55,19 +55,19 @@ const (
 // until its next checkpoint, version 5 once the log has had segments in a bucket, and version 6 only while
 // local records wait for the replica to see them there. Version 7 is the usual one for a log
 // that is attached to the shared log. Version 8 has the same fields, and says that the first segment may
-// begin with a hole (erase.go).
+// begin with a hole (erasure.go).
 type State struct {
 	Start, End     protocol.Offset
 	First          protocol.Offset
 	Active         IndexBuilder // without the entries
 	ProducersEnd   protocol.Offset
-	Open           OpenTransactions // only if producersEnd is below end
+	Open           OpenTransactions // only if ProducersEnd is below End
 	SnapshotOffset protocol.Offset
 	Epochs         Epochs
 	Future         FutureID
 	Remote         uint64 // number of the table of remote segments; 0: there is none
 	RemoteStart    protocol.Offset
-	EvictTo        protocol.Offset // counts only if it is above start
+	EvictTo        protocol.Offset // counts only if it is above Start
 	Shared         SharedState
 }
 
@@ -133,7 +133,7 @@ func (s *State) version() byte {
 
 var ErrState = errors.New("not a partition log state")
 
-// DecodeState reads what encode writes.
+// DecodeState reads what Encode writes.
 func DecodeState(data []byte) (State, error) {
 	body := WithoutChecksum(data)
 	if body == nil {
@@ -204,7 +204,7 @@ func (s *State) Valid() bool {
 // future reads a FutureID.
 func (d *Decoder) future() FutureID { return FutureID(d.UvarintUpTo(uint64(len(FutureSuffixes)))) }
 
-// Encode appends the history to data in the form that decoder.epochs reads.
+// Encode appends the history to data in the form that Decoder.Epochs reads.
 func (e Epochs) Encode(data []byte) []byte {
 	data = binary.AppendUvarint(data, uint64(len(e)))
 	before := EpochStart{}
@@ -234,7 +234,7 @@ func (d *Decoder) Epochs() Epochs {
 	return history
 }
 
-// encode appends the transactions to data in the form that decoder.transactions reads.
+// encode appends the transactions to data in the form that Decoder.transactions reads.
 func (o OpenTransactions) encode(data []byte) []byte {
 	data = binary.AppendUvarint(data, uint64(len(o)))
 	before := protocol.Offset(0)

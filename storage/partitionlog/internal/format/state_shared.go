@@ -13,7 +13,7 @@ import (
 //	topic id           16 bytes
 //	no directory       uint8    1 while the partition has no durable directory
 //	name               varint, then that many bytes: the name of that directory
-//	producers          varint, then that many bytes (checkpoint_producers_inline.go)
+//	producers          varint, then that many bytes (producers.EncodeInline)
 //	closed segments    varint, then that many bytes: a manifest of those that have shared ranges
 //	number of ranges   varint
 //	  group            varint   the Raft group that wrote the batches
@@ -29,6 +29,7 @@ type SharedState struct {
 	Ranges      SharedRanges // of all segments, ascending by offset, without addresses
 }
 
+// Used reports whether a State needs version 7 or later for these fields.
 func (s *SharedState) Used() bool {
 	return s.NoDirectory || s.Erased || len(s.Producers) > 0 || len(s.Ranges) > 0
 }

@@ -43,6 +43,7 @@ func EncodeInline(t *Table) (data []byte) {
 	return data
 }
 
+// ParseInline reads what EncodeInline writes.
 func ParseInline(data []byte, limit int) (*Table, error) {
 	t, d := New(limit), format.NewDecoder(data)
 	for d.Len() > 0 {

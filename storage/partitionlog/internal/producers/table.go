@@ -245,6 +245,7 @@ func (t *Table) evict() {
 	t.RemoveIf(func(p *Producer) bool { return !p.InTransaction() && p.Updated <= threshold })
 }
 
+// Each calls fn for the producers in no order. fn must not change them.
 func (t *Table) Each(fn func(p *Producer)) {
 	for _, b := range t.buckets {
 		for i := range b.producers {
@@ -253,7 +254,7 @@ func (t *Table) Each(fn func(p *Producer)) {
 	}
 }
 
-// RemoveIf removes the producers that doomed names.
+// RemoveIf removes the producers that match, and returns their number.
 func (t *Table) RemoveIf(matches func(p *Producer) bool) int {
 	removed := 0
 	for i, b := range t.buckets {
