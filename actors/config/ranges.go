@@ -23,9 +23,9 @@ func (c *Config) fillZeros() {
 // ranges checks the settings whose keys begin with the prefixes, unless they have been checked.
 func (v validator) ranges(prefixes ...string) {
 	for _, prefix := range prefixes {
-		for _, s := range settings {
-			if strings.HasPrefix(s.Key, prefix) {
-				v.checkRange(s)
+		for i := range settings {
+			if strings.HasPrefix(settings[i].Key, prefix) && !v.checked[settings[i].Key] {
+				v.checkRange(settings[i])
 			}
 		}
 	}
@@ -46,12 +46,13 @@ func (v validator) rangesThrough(last string) {
 
 // checkRange compares the value of a setting with its range tag, once.
 func (v validator) checkRange(s Setting) {
-	accepted := strings.Split(s.tag.Get("range"), ",")
-	least, most, hasRange := strings.Cut(accepted[0], "..")
-	if !hasRange || v.checked[s.Key] {
+	tag := s.tag.Get("range")
+	if !strings.Contains(tag, "..") || v.checked[s.Key] {
 		return
 	}
 	v.checked[s.Key] = true
+	accepted := strings.Split(tag, ",")
+	least, most, _ := strings.Cut(accepted[0], "..")
 	got := s.field(v.config).Int()
 	if !slices.ContainsFunc(accepted[1:], func(text string) bool { return v.bound(s, text) == got }) {
 		v.between(s.Key, s.Kind, got, v.bound(s, least), v.bound(s, most))

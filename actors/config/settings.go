@@ -101,9 +101,9 @@ func (s Setting) computed() bool { return strings.Contains(s.Default, " ") }
 
 // find returns the setting with a key.
 func find(key string) (Setting, bool) {
-	for _, s := range settings {
-		if s.Key == key {
-			return s, true
+	for i := range settings {
+		if settings[i].Key == key {
+			return settings[i], true
 		}
 	}
 	return Setting{}, false

@@ -28,8 +28,10 @@ var kafkaTypes = map[reflect.Kind]string{
 }
 
 func read() (all []Setting) {
+	fields := map[string]reflect.StructField{}
+	addFields(fields, reflect.TypeFor[config.Config](), "")
 	for _, setting := range config.Settings() {
-		field := fieldOf(setting.Key)
+		field := fields[setting.Key]
 		name, option, _ := strings.Cut(field.Tag.Get("kafka"), ",")
 		s := Setting{Setting: setting, Tag: field.Tag, Kafka: name, KafkaType: kafkaTypes[field.Type.Kind()]}
 		if s.Inverted = option == "inverted"; !s.Inverted {
@@ -40,16 +42,14 @@ func read() (all []Setting) {
 	return all
 }
 
-func fieldOf(key string) reflect.StructField {
-	found := reflect.StructField{Type: reflect.TypeFor[config.Config]()}
-	for name := range strings.SplitSeq(key, ".") {
-		for field := range found.Type.Fields() {
-			if field.Tag.Get("toml") == name {
-				found = field
-			}
+// addFields adds the fields of a table, and of the tables in it, by their keys.
+func addFields(fields map[string]reflect.StructField, table reflect.Type, prefix string) {
+	for field := range table.Fields() {
+		key := prefix + field.Tag.Get("toml")
+		if fields[key] = field; field.IsExported() && field.Type.Kind() == reflect.Struct {
+			addFields(fields, field.Type, key+".")
 		}
 	}
-	return found
 }
 
 // ToKafka converts a valid value of the setting to that of its broker config. Unlimited becomes -1.
