@@ -119,12 +119,12 @@ type abstention struct {
 	defersLoss bool
 
 	active    bool
-	shown     map[uint64]shownLog // by voter
-	machine   []byte              // of the checkpoint before the tail, which is not trimmed beside a remnant
-	stalled   int                 // ticks without a leader since a log has grown
 	isLacking bool                // the result of lacksEntries at the last tick
 	extending bool                // the entries that raft appends come from no leader
 	skipped   bool                // until the actor has logged it
+	shown     map[uint64]shownLog // by voter
+	machine   []byte              // of the checkpoint before the tail, which is not trimmed beside a remnant
+	stalled   int                 // ticks without a leader since a log has grown
 }
 
 // shownLog is what a voter has shown. term is that of its last own PreVote.

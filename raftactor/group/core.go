@@ -89,7 +89,7 @@ type Core struct {
 	now       uint64 // in ticks of the Clock
 	announced LeaderChanged
 
-	// The parts. Each refers only to parts above it, and none to the Core.
+	// The parts. Each holds only parts above it, and none holds the Core.
 	out              outbox
 	raft             raftNode
 	log              replicaLog

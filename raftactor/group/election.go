@@ -55,9 +55,9 @@ type election struct {
 	out     *outbox
 
 	campaignIn    int             // ticks until the next campaign; 0: at once
-	scheduled     bool            // campaignIn has been set since the leader was lost
 	holdOff       int             // ticks during which vote requests do not advance the campaign
 	votedFor      uint64          // the candidate that got this vote and may still win; 0: none
+	scheduled     bool            // campaignIn has been set since the leader was lost
 	shuttingDown  bool            // controlled shutdown: this replica no longer campaigns
 	deferredVote  *raftpb.Message // a PreVote that arrived while a leader was known
 	deferredTicks int             // ticks since it arrived

@@ -10,7 +10,7 @@ import (
 )
 
 // members is what this replica knows about the members of its group: who they are, who they are to be, and in
-// what condition their nodes are. It only answers questions, and knows nothing of logs or roles.
+// what condition their nodes are. It holds no other part.
 //
 // Each of connected, reachable, eligible and active includes the one before.
 type members struct {

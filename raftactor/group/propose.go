@@ -16,6 +16,8 @@ import (
 //
 //	offered ─► blocked, under backpressure ─► prepared ─► waiters, in raft's log ─► handed to the applier
 //
+// During a leadership transfer it is in transfer.waiting first, and an AwaitMinISR is in minISRWaiters.
+//
 // Invariant: each request is answered exactly once, and all that the Preparer has prepared enters the log.
 type proposals struct {
 	raft    *raftNode

@@ -12,23 +12,31 @@ import (
 //	message            field            meaning                                          reason in
 //	MsgApp             Vote             the leader's entries up to this index are old    tail_trim.go
 //	  to a witness     Entries          have no data, except for membership changes      witness.go
-//	MsgAppResp         Vote             flagTakesCommits, flagWakesLeader                commits.go
+//	MsgAppResp         Vote             flagTakesCommits                                 commits.go
+//	                                    flagWakesLeader                                  quiescence.go
 //	MsgHeartbeat       Commit           is also a sample for the age of entries          tail_trim.go
+//	                                    beyond its log: an abstainer enters a new term   abstention.go
 //	MsgHeartbeatResp   Vote             flagAwaitsAppend                                 below
 //	MsgProp            those of MsgApp  an offer of entries to a candidate, without a    holes.go
 //	                                    Term. Package link sends it like an append
 //	MsgPreVote and     Entries          the sender abstains, and this is its floor       abstention.go
 //	its response
 //	MsgPreVote from a                   no campaign: asks the leader for a heartbeat     witness.go
-//	witness
+//	witness, or from an unreadable replica
+//	MsgPreVote to the                   is answered with a heartbeat, not with a vote    election.go
+//	leader
 //	MsgPreVote to a                     no campaign: asks for the commit index           membership_election.go
 //	witness learner
 //	MsgPreVoteResp     not Reject       the sender's log is no newer than the receiver's abstention.go
+//	                   Reject           an abstainer rejects without asking raft         abstention.go
+//	                                    from a witness: stalled replicas are needed      health.go
+//	vote requests      From             the leader itself: its lease ends                election.go
 //	vote responses     Commit, LogTerm  the last committed entry; see carriesCommit      membership_election.go
 //	MsgSnap            Snapshot         has no data: the follower is to fetch a state.   snapshot_transfer.go
 //	                                    For a witness the metadata is the whole state
 //	MsgSnapStatus      Reject           local in raft; here a follower's fetch failed    snapshot_transfer.go
 //	any                From, To         witnessBit marks a witness                       witness.go
+//	                   From             a replica that was offline is back               offline_replicas.go
 //
 // Raft has no call for some things, so a replica also gives its own raft messages that nobody has sent:
 //

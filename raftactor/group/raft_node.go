@@ -53,7 +53,10 @@ func (n *raftNode) campaign() {
 }
 
 // forgetLeader ends the lease of the leader, during which raft ignores vote requests.
-func (n *raftNode) forgetLeader() { ignore(n.ForgetLeader()) }
+func (n *raftNode) forgetLeader() {
+	n.dirty = true
+	ignore(n.ForgetLeader())
+}
 
 // progressOf returns what a leader knows about the log of a replica. It is zero for one that is no member.
 func (n *raftNode) progressOf(replica uint64) (found tracker.Progress) {

@@ -38,11 +38,11 @@ type witnessReplication struct {
 	out       *outbox
 
 	active       bool   // this replica leads a group with witnesses; otherwise there are no peers and no queues
+	due          bool   // a tick has passed since the last send to witnesses
 	peers        []peer // the other data replicas
 	queues       []*witnessQueue
 	sentIndex    uint64 // the newest entry that a witness got in this term
 	ticks        int    // since this replica began to lead
-	due          bool   // a tick has passed since the last send to witnesses
 	sampledIndex uint64 // the leader's last durable index at the last sample
 }
 
