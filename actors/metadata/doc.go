@@ -30,7 +30,8 @@
 //
 // Actor carries a change from its request to its answer (submit.go, forward.go), registers this broker
 // (registration.go), and starts the local replica (local_replica.go, with the table of logPhase). It also
-// holds the inboxes of its replies and events. A part knows only lower parts, and gets the image and the phase as a logState.
+// holds the inboxes of its replies and events. A part knows only lower parts, and gets the image and the
+// phase as a logState.
 //
 //	proposals       proposals.go         the changes in progress
 //	attempts        unanswered.go        the changes that were sent and have no answer yet

@@ -119,7 +119,7 @@ func TestIndexesThatAKilledProcessMadeGetDurableNames(t *testing.T) {
 }
 
 // TestFlushHearsOfAWriteThatWasLostWhileAReaderOpenedTheFile: the cache drops the file that the owner is
-// about to write to. The steps of Log.write are made by hand, as no file operation lies between them.
+// about to write to. The steps of activeSegment.write are made by hand, as no file operation lies between them.
 func TestFlushHearsOfAWriteThatWasLostWhileAReaderOpenedTheFile(t *testing.T) {
 	var beforeNext func() error
 	l := openLog(t, vfs.NewFaulty(newMem(t), func(vfs.Op) error {

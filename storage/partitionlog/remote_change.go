@@ -101,7 +101,7 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 
 // add adds a segment of the log that v shows, if it continues the table. Every segment that the leader has
 // proposed does, except after an unclean recovery, where the new Raft group applies entries that may never
-// have been committed.
+// have been committed. v must be the current view, which a log publishes before it releases its lock.
 func (t *RemoteTable) add(s RemoteSegment, v *View) {
 	if t.End < v.start { // nothing can close that gap
 		t.Start, t.End, t.segments = v.start, v.start, nil

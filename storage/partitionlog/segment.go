@@ -173,7 +173,7 @@ type Segment struct {
 type loadedIndex struct {
 	format.Indexes
 	wanted format.IndexMark // the expected checksums when it was loaded
-	// sinceEntry is IndexBuilder.sinceEntry if the index was rebuilt by a scan, else -1.
+	// sinceEntry is IndexBuilder.SinceEntry if the index was rebuilt by a scan, else -1.
 	sinceEntry int
 	slot       filecache.Slot
 }

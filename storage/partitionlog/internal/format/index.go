@@ -90,7 +90,7 @@ type IndexBuilder struct {
 	// FirstTimestamp is the MaxTimestamp of the first batch that has one, which time-based rolling goes by: what
 	// compaction leaves of the first ones has none, nor have the holes of a copy.
 	FirstTimestamp int64
-	// MaxTimestamp is the largest timestamp so far, -1 if there is none; maxOffset is the last offset of the
+	// MaxTimestamp is the largest timestamp so far, -1 if there is none; MaxOffset is the last offset of the
 	// first batch that has it.
 	MaxTimestamp int64
 	MaxOffset    protocol.Offset

@@ -43,7 +43,7 @@ const (
 //	open transactions       varint   number of those at the end, if the producers are behind it; else 0
 //	  producer id, first    varint, varint   in the order of the first offsets, each the difference from the
 //	                                 one before
-//	future                  uint8    from version 4 on: 1 or 2, the futureID of a future log;
+//	future                  uint8    from version 4 on: 1 or 2, the FutureID of a future log;
 //	                                 in version 5 also 0, none
 //	remote number, start    varint, varint   from version 5 on, see partitionlog/remote_file.go
 //	eviction offset         varint   from version 6 on, see partitionlog/remote_evict.go
