@@ -150,10 +150,12 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 // prepareReplicas prepares the shards and the bucket for the replicas.
 func (r *resources) prepareReplicas() error {
 	handles := partitionlog.NewHandleCache(r.budgets.segments, min(maxIndexBytes, r.budgets.memory.cache))
-	if err := r.storage.prepare(partition.Options{
-		FS: r.options.FS, Handles: handles, Account: r.budgets.account, Log: r.options.Log,
-		Raft: r.child(nameRaft), Mirrors: r.child(nameMirrors), ReportLoss: r.report.ReportLostReplica,
-		Deleted: func(id [16]byte) bool { return r.current.Deleted(id) },
+	if err := r.storage.prepare(func() *partition.Options {
+		return &partition.Options{
+			FS: r.options.FS, Handles: handles, Account: r.budgets.account, Log: r.options.Log,
+			Raft: r.child(nameRaft), Mirrors: r.child(nameMirrors), ReportLoss: r.report.ReportLostReplica,
+			Deleted: func(id [16]byte) bool { return r.current.Deleted(id) },
+		}
 	}); err != nil {
 		return err
 	}

@@ -68,7 +68,8 @@ func (d *nodeStorage) janitors(root kit.Address) kit.Address {
 
 // prepare creates the options of the replicas on each shard from those that all shards have in common. Each
 // disk gets a share of the cache of handles.
-func (d *nodeStorage) prepare(common partition.Options) error {
+func (d *nodeStorage) prepare(newOptions func() *partition.Options) error {
+	common := newOptions()
 	d.partitions, d.further = map[*shard.Shard]*partition.Options{}, furtherDisks(d.shards)
 	caches := map[*shard.Condition]*partitionlog.HandleCache{nil: common.Handles}
 	for i, cache := range common.Handles.Split(len(d.further)) {
@@ -80,10 +81,10 @@ func (d *nodeStorage) prepare(common partition.Options) error {
 		} else if err != nil {
 			s.Fail(err)
 		}
-		o := common
+		o := newOptions()
 		o.FS, o.Shard, o.LogDir, o.Shared, o.Handles = s.FS, s, s.Topics(), s.Shared, caches[s.Condition]
 		o.Scarce, o.RefusesBatch, o.Fits = s.Space.Scarce, s.Space.RefusesBatch, s.Space.Fits
-		d.partitions[s] = &o
+		d.partitions[s] = o
 	}
 	for _, s := range d.shards.Unopened() { // Its replicas never run, and its file system only returns errors.
 		d.partitions[s] = &partition.Options{
