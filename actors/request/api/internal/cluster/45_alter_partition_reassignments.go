@@ -18,8 +18,7 @@ import (
 // not wait for the reassignment to complete. Every version is flexible.
 func AlterPartitionReassignments(env *request.Env, _ request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterPartitionAssignmentsRequest)
-	task := &reassignmentChange{request: body}
-	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
+	task := common.NewChangeTask(env, env.Timeout(body.TimeoutMillis))
 	count := 0
 	for i := range body.Topics {
 		count += len(body.Topics[i].Partitions)
@@ -38,30 +37,22 @@ func AlterPartitionReassignments(env *request.Env, _ request.Client, r *protocol
 			}})
 		}
 	}
+	task.Respond = func(items []common.Change) kmsg.Response { return reassignmentResponse(body, items) }
 	return task
 }
 
-// reassignmentChange is the task of an AlterPartitionReassignments request. Its items are the partitions of
-// the request in order.
-type reassignmentChange struct {
-	common.ChangeTask
-	request *kmsg.AlterPartitionAssignmentsRequest
-}
-
-// Response implements call.Task.
-func (t *reassignmentChange) Response() kmsg.Response {
+// reassignmentResponse builds the response from one item for each partition of the request, in order.
+func reassignmentResponse(body *kmsg.AlterPartitionAssignmentsRequest, items []common.Change) kmsg.Response {
 	response := kmsg.NewPtrAlterPartitionAssignmentsResponse()
-	response.AllowReplicationFactorChange = t.request.AllowReplicationFactorChange
+	response.AllowReplicationFactorChange = body.AllowReplicationFactorChange
 	next := 0
-	for i := range t.request.Topics {
+	for i := range body.Topics {
 		topic := kmsg.NewAlterPartitionAssignmentsResponseTopic()
-		topic.Topic = t.request.Topics[i].Topic
-		for _, p := range t.request.Topics[i].Partitions {
+		topic.Topic = body.Topics[i].Topic
+		for _, p := range body.Topics[i].Partitions {
 			one := kmsg.NewAlterPartitionAssignmentsResponseTopicPartition()
 			one.Partition = p.Partition
-			if err := t.Items[next].Outcome(); err != nil {
-				one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
-			}
+			one.ErrorCode, one.ErrorMessage = items[next].ErrorFields()
 			next++
 			topic.Partitions = append(topic.Partitions, one)
 		}

@@ -21,14 +21,15 @@ import (
 func UpdateFeatures(env *request.Env, _ request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.UpdateFeaturesRequest)
 	update := controller.UpdateFeatures{ValidateOnly: body.ValidateOnly}
-	task := &featureUpdate{version: body.Version}
+	task := common.NewChangeTask(env, env.Timeout(body.TimeoutMillis))
+	var names []string
 	seen := map[string]bool{}
 	for _, one := range body.FeatureUpdates {
 		if seen[one.Feature] {
 			continue
 		}
 		seen[one.Feature] = true
-		task.names = append(task.names, one.Feature)
+		names = append(names, one.Feature)
 		direction := features.Upgrade(one.UpgradeType)
 		if body.Version == 0 {
 			direction = features.UpgradeOnly
@@ -37,28 +38,22 @@ func UpdateFeatures(env *request.Env, _ request.Client, r *protocol.Request) cal
 			Name: one.Feature, Level: int32(one.MaxVersionLevel), Upgrade: direction,
 		})
 	}
-	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
 	task.Items = []common.Change{{Request: update}}
+	task.Respond = func(items []common.Change) kmsg.Response {
+		return featureResponse(body.Version, names, items)
+	}
 	return task
 }
 
-// featureUpdate is the task of an UpdateFeatures request.
-type featureUpdate struct {
-	common.ChangeTask
-	version int16
-	names   []string
-}
-
-// Response implements call.Task. Results for single features are listed only on success, and only before
-// version 2.
-func (f *featureUpdate) Response() kmsg.Response {
+// featureResponse builds the response from the single item, which updates all the named features.
+func featureResponse(version int16, names []string, items []common.Change) kmsg.Response {
 	response := kmsg.NewPtrUpdateFeaturesResponse()
-	if err := f.Items[0].Outcome(); err != nil {
+	if err := items[0].Outcome(); err != nil {
 		response.ErrorCode, response.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
 		return response
 	}
-	for _, name := range f.names {
-		if f.version < 2 {
+	for _, name := range names {
+		if version < 2 {
 			one := kmsg.NewUpdateFeaturesResponseResult()
 			one.Feature, one.ErrorMessage = name, new(protocol.None.String())
 			response.Results = append(response.Results, one)

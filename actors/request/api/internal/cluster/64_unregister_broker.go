@@ -16,20 +16,12 @@ import (
 // leave their partitions under-replicated; here the replicas have to be reassigned first.
 func UnregisterBroker(env *request.Env, _ request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.UnregisterBrokerRequest)
-	task := &unregistration{}
-	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	task := common.NewChangeTask(env, env.Settings.RequestTimeout)
 	task.Items = []common.Change{{Request: controller.UnregisterBroker{ID: body.BrokerID}}}
-	return task
-}
-
-// unregistration is the task of an UnregisterBroker request.
-type unregistration struct{ common.ChangeTask }
-
-// Response implements call.Task.
-func (u *unregistration) Response() kmsg.Response {
-	response := kmsg.NewPtrUnregisterBrokerResponse()
-	if err := u.Items[0].Outcome(); err != nil {
-		response.ErrorCode, response.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+	task.Respond = func(items []common.Change) kmsg.Response {
+		response := kmsg.NewPtrUnregisterBrokerResponse()
+		response.ErrorCode, response.ErrorMessage = items[0].ErrorFields()
+		return response
 	}
-	return response
+	return task
 }

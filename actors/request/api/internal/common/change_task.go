@@ -3,6 +3,8 @@ package common
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -51,8 +53,15 @@ type ChangeTask struct {
 	Env     *request.Env
 	Timeout time.Duration
 	Items   []Change
+	// Respond builds the response from the items. A task that embeds ChangeTask has its own Response instead.
+	Respond func(items []Change) kmsg.Response
 	byToken map[uint64]int // index into items
 	changed bool           // An item has succeeded since Start, and the wait for its effects has not begun.
+}
+
+// NewChangeTask returns a task that ends after timeout at the latest. The caller sets Items and Respond.
+func NewChangeTask(env *request.Env, timeout time.Duration) *ChangeTask {
+	return &ChangeTask{Env: env, Timeout: timeout}
 }
 
 // Start implements call.Task.
@@ -140,6 +149,9 @@ func topicWithNewPartitions(item *Change) *image.Topic {
 	return nil
 }
 
+// Response implements call.Task.
+func (c *ChangeTask) Response() kmsg.Response { return c.Respond(c.Items) }
+
 // Deadline implements call.Task.
 func (c *ChangeTask) Deadline() time.Duration { return c.Timeout }
 
@@ -150,4 +162,12 @@ func (item *Change) Outcome() error {
 		return ErrTimedOut
 	}
 	return item.Err
+}
+
+// ErrorFields returns the Outcome of an item as the error code and the error message of a response.
+func (item *Change) ErrorFields() (code int16, message *string) {
+	if err := item.Outcome(); err != nil {
+		return int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+	}
+	return 0, nil
 }

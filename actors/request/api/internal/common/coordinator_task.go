@@ -25,6 +25,29 @@ type CoordinatorCall struct {
 	Result any
 }
 
+// NewGroupCall returns a call to the coordinator of a group. It has failed already unless the client has the
+// permission needs on the group.
+func NewGroupCall(env *request.Env, client request.Client, group string, needs acl.Operation, body any,
+) CoordinatorCall {
+	groupCall := CoordinatorCall{Key: group, Body: body}
+	groupCall.Reject(env.Refusal(client, needs, acl.Group(group)))
+	return groupCall
+}
+
+// NewEpochGroupCall is NewGroupCall for a consumer, share or streams group. The call also fails, before any
+// permission is checked, if the type of group is not enabled or the group id is empty.
+func NewEpochGroupCall(env *request.Env, client request.Client, enabled bool, group string,
+	needs acl.Operation, body any,
+) CoordinatorCall {
+	switch {
+	case !enabled:
+		return CoordinatorCall{Key: group, Code: protocol.UnsupportedVersion}
+	case group == "":
+		return CoordinatorCall{Key: group, Code: protocol.InvalidGroupID}
+	}
+	return NewGroupCall(env, client, group, needs, body)
+}
+
 // Reject fails the call with code, so that it is not sent to the coordinator. It does nothing if code is
 // None.
 func (q *CoordinatorCall) Reject(code protocol.Code) {
@@ -86,6 +109,27 @@ func NewMemberTask(env *request.Env, client request.Client, group string, body a
 	task.Timeout = timeout
 	task.ForKey(group, body, protocol.InvalidGroupID, respond)
 	task.Items[0].Reject(env.Refusal(client, acl.Read, acl.Group(group)))
+	return task
+}
+
+// NewHeartbeatTask is NewMemberTask for a heartbeat to a consumer, share or streams group. The call also
+// fails if the type of group is not enabled, or the client may not describe one of the topics.
+func NewHeartbeatTask(env *request.Env, client request.Client, enabled bool, group string, body any,
+	topics []string, respond func(one CoordinatorCall) kmsg.Response,
+) *CoordinatorTask {
+	task := NewMemberTask(env, client, group, body, env.Settings.RequestTimeout, respond)
+	heartbeat := &task.Items[0]
+	switch {
+	case !enabled:
+		heartbeat.Reject(protocol.UnsupportedVersion)
+	case group == "":
+		heartbeat.Reject(protocol.InvalidRequest)
+	}
+	for _, name := range topics {
+		if heartbeat.Body != nil {
+			heartbeat.Reject(env.RefusalInGroup(client, group, acl.Describe, acl.Topic(name)))
+		}
+	}
 	return task
 }
 

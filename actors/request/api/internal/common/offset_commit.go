@@ -13,6 +13,26 @@ import (
 // The coordinator's result replaces it in the response.
 const Forwarded protocol.Code = -2
 
+// Outcomes hands out the error codes of the partitions of a request, in the order of the request.
+type Outcomes struct {
+	Known []protocol.Code // one for each partition, or Forwarded
+	Code  protocol.Code   // the coordinator's code for all forwarded partitions
+	Codes []protocol.Code // the coordinator's code for each forwarded partition, if Code is None
+}
+
+// Next returns the code of the next partition.
+func (o *Outcomes) Next() protocol.Code {
+	code := o.Known[0]
+	o.Known = o.Known[1:]
+	if code != Forwarded {
+		return code
+	}
+	if code = o.Code; code == protocol.None {
+		code, o.Codes = o.Codes[0], o.Codes[1:]
+	}
+	return code
+}
+
 // ResolveTopic looks up the topic of an offset commit by id or by name. It returns nil if there is no such
 // topic. The code is the error to report for any partition that turns out not to exist.
 func ResolveTopic(i *image.Image, byID bool, name string, id image.TopicID) (*image.Topic, protocol.Code) {

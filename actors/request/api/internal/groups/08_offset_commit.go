@@ -84,22 +84,13 @@ type offsetCommitBuilder struct {
 func (c *offsetCommitBuilder) response(items []common.CoordinatorCall) kmsg.Response {
 	codes, _ := items[0].Result.([]protocol.Code)
 	response := kmsg.NewPtrOffsetCommitResponse()
-	next := 0
+	outcomes := common.Outcomes{Known: c.outcomes, Code: items[0].Code, Codes: codes}
 	for _, topic := range c.request.Topics {
 		answer := kmsg.NewOffsetCommitResponseTopic()
 		answer.Topic, answer.TopicID = topic.Topic, topic.TopicID
 		for _, p := range topic.Partitions {
 			one := kmsg.NewOffsetCommitResponseTopicPartition()
-			one.Partition = p.Partition
-			code := c.outcomes[next]
-			next++
-			if code == common.Forwarded {
-				code = items[0].Code
-				if code == protocol.None {
-					code, codes = codes[0], codes[1:]
-				}
-			}
-			one.ErrorCode = int16(code)
+			one.Partition, one.ErrorCode = p.Partition, int16(outcomes.Next())
 			answer.Partitions = append(answer.Partitions, one)
 		}
 		response.Topics = append(response.Topics, answer)

@@ -31,9 +31,8 @@ func OffsetFetch(env *request.Env, client request.Client, r *protocol.Request) c
 	task.Respond = f.response
 	for i := range f.groups() {
 		f.fetches = append(f.fetches, f.fetch(&f.wanted[i]))
-		one := common.CoordinatorCall{Key: f.wanted[i].Group, Body: f.fetches[i]}
-		one.Reject(env.Refusal(client, acl.Describe, acl.Group(one.Key)))
-		task.Items = append(task.Items, one)
+		groupCall := common.NewGroupCall(env, client, f.wanted[i].Group, acl.Describe, f.fetches[i])
+		task.Items = append(task.Items, groupCall)
 	}
 	if len(task.Items) == 1 && request.UsesLibrdkafka(client) {
 		return &offsetFetchRelay{task, env, f.fetches[0], env.Now().Add(relayTime)}

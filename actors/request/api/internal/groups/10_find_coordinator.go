@@ -51,26 +51,18 @@ func TryFindCoordinator(env *request.Env, client request.Client, r *protocol.Req
 	return f.response()
 }
 
-// FindCoordinator returns the task that creates the coordinators' internal topic and then responds.
+// FindCoordinator returns the task that creates the coordinators' internal topic and then responds. If the
+// creation fails, or another client has just created the topic, the response is based on the current state.
 func FindCoordinator(env *request.Env, client request.Client, r *protocol.Request) call.Task {
-	task := &coordinatorCreation{search: newCoordinatorSearch(env, client, r)}
-	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	topic := coordinatorTopics[task.search.request.CoordinatorType]
+	task := common.NewChangeTask(env, env.Settings.RequestTimeout)
+	search := newCoordinatorSearch(env, client, r)
+	topic := coordinatorTopics[search.request.CoordinatorType]
 	task.Items = []common.Change{{Name: topic, Request: request.NewCoordinatorTopic(env, topic)}}
+	task.Respond = func([]common.Change) kmsg.Response {
+		search.Image = env.Image()
+		return search.response()
+	}
 	return task
-}
-
-// coordinatorCreation is the task of a FindCoordinator that creates the topic of its keys. If that fails, or
-// another client has just created it, the response is based on the current state.
-type coordinatorCreation struct {
-	common.ChangeTask
-	search *coordinatorSearch
-}
-
-// Response implements call.Task.
-func (o *coordinatorCreation) Response() kmsg.Response {
-	o.search.Image = o.Env.Image()
-	return o.search.response()
 }
 
 // coordinatorSearch builds the response to one FindCoordinator request.

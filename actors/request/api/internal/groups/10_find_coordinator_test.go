@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -21,7 +22,7 @@ func TestClusterThatHasBecomeSmallerHasGroups(t *testing.T) {
 	ask := kmsg.NewPtrFindCoordinatorRequest()
 	ask.Version, ask.CoordinatorKeys = 4, []string{"readers"}
 	task := FindCoordinator(b.Env, request.Client{}, &protocol.Request{Header: protocol.Header{Key: 10, Version: 4}, Body: ask})
-	creation := task.(*coordinatorCreation).Items[0].Request.(controller.CreateTopic)
+	creation := task.(*common.ChangeTask).Items[0].Request.(controller.CreateTopic)
 	if want := int16(b.Env.Image().Size()); creation.ReplicationFactor != want {
 		t.Errorf("got %d replicas on %d brokers", creation.ReplicationFactor, want)
 	}

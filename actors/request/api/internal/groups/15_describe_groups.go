@@ -28,9 +28,8 @@ func DescribeGroups(env *request.Env, client request.Client, r *protocol.Request
 	}
 	task := common.NewGroupsTask(env, client)
 	for _, group := range body.Groups {
-		one := common.CoordinatorCall{Key: group, Body: groupactor.Describe{}}
-		one.Reject(env.Refusal(client, acl.Describe, acl.Group(group)))
-		task.Items = append(task.Items, one)
+		task.Items = append(task.Items,
+			common.NewGroupCall(env, client, group, acl.Describe, groupactor.Describe{}))
 	}
 	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrDescribeGroupsResponse()

@@ -22,9 +22,7 @@ func DeleteGroups(env *request.Env, client request.Client, r *protocol.Request) 
 	body := r.Body.(*kmsg.DeleteGroupsRequest)
 	task := common.NewGroupsTask(env, client)
 	for _, group := range body.Groups {
-		one := common.CoordinatorCall{Key: group, Body: groupactor.Delete{}}
-		one.Reject(env.Refusal(client, acl.Delete, acl.Group(group)))
-		task.Items = append(task.Items, one)
+		task.Items = append(task.Items, common.NewGroupCall(env, client, group, acl.Delete, groupactor.Delete{}))
 	}
 	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrDeleteGroupsResponse()

@@ -50,19 +50,13 @@ func (d *offsetDeleteBuilder) response(one common.CoordinatorCall) kmsg.Response
 		return response
 	}
 	codes, _ := one.Result.([]protocol.Code)
-	next := 0
+	outcomes := common.Outcomes{Known: d.outcomes, Codes: codes}
 	for _, topic := range d.request.Topics {
 		answer := kmsg.NewOffsetDeleteResponseTopic()
 		answer.Topic = topic.Topic
 		for _, p := range topic.Partitions {
 			part := kmsg.NewOffsetDeleteResponseTopicPartition()
-			part.Partition = p.Partition
-			code := d.outcomes[next]
-			next++
-			if code == common.Forwarded {
-				code, codes = codes[0], codes[1:]
-			}
-			part.ErrorCode = int16(code)
+			part.Partition, part.ErrorCode = p.Partition, int16(outcomes.Next())
 			answer.Partitions = append(answer.Partitions, part)
 		}
 		response.Topics = append(response.Topics, answer)

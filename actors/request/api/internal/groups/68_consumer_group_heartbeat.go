@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/consumer"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
@@ -21,7 +20,6 @@ import (
 // topics that it may describe; a regular expression matches only such topics.
 func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
-	timeout := env.Settings.RequestTimeout
 	respond := func(one common.CoordinatorCall) kmsg.Response {
 		if response, is := one.Result.(*kmsg.ConsumerGroupHeartbeatResponse); is {
 			return response
@@ -31,19 +29,8 @@ func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol
 		}
 		return consumer.Refused(&protocol.Error{Code: rejoinsAfterSwitch(env, one.Code, body.MemberEpoch)})
 	}
-	task := common.NewMemberTask(env, client, body.Group, body, timeout, respond)
-	switch {
-	case !consumerGroupsEnabled(env):
-		task.Items[0].Body, task.Items[0].Code = nil, protocol.UnsupportedVersion
-	case body.Group == "":
-		task.Items[0].Code = protocol.InvalidRequest
-	}
-	for _, name := range body.SubscribedTopicNames {
-		if one := &task.Items[0]; one.Body != nil {
-			one.Reject(env.RefusalInGroup(client, body.Group, acl.Describe, acl.Topic(name)))
-		}
-	}
-	return task
+	return common.NewHeartbeatTask(env, client, consumerGroupsEnabled(env), body.Group, body,
+		body.SubscribedTopicNames, respond)
 }
 
 // rejoinsAfterSwitch returns the code for a heartbeat. A member that comes from the source of a mirror finds

@@ -21,17 +21,8 @@ func ConsumerGroupDescribe(env *request.Env, client request.Client, r *protocol.
 	task := common.NewGroupsTask(env, client)
 	served := consumerGroupsEnabled(env)
 	for _, group := range body.Groups {
-		one := common.CoordinatorCall{Key: group, Body: groupactor.DescribeConsumers{}}
-		switch {
-		case !served:
-			one.Body, one.Code = nil, protocol.UnsupportedVersion
-		case group == "":
-			one.Body, one.Code = nil, protocol.InvalidGroupID
-		}
-		if one.Body != nil {
-			one.Reject(env.Refusal(client, acl.Describe, acl.Group(group)))
-		}
-		task.Items = append(task.Items, one)
+		task.Items = append(task.Items,
+			common.NewEpochGroupCall(env, client, served, group, acl.Describe, groupactor.DescribeConsumers{}))
 	}
 	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrConsumerGroupDescribeResponse()

@@ -31,15 +31,9 @@ import (
 func StreamsGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.StreamsGroupHeartbeatRequest)
 	task := &streamsHeartbeat{env: env, client: client}
-	timeout := env.Settings.RequestTimeout
-	task.CoordinatorTask = common.NewMemberTask(env, client, body.Group, body, timeout, task.response)
-	one := &task.Items[0]
-	switch {
-	case !streamsGroupsEnabled(env):
-		one.Reject(protocol.UnsupportedVersion)
-	case body.Group == "":
-		one.Reject(protocol.InvalidRequest)
-	case body.Topology != nil && one.Body != nil:
+	task.CoordinatorTask = common.NewHeartbeatTask(env, client, streamsGroupsEnabled(env), body.Group, body,
+		nil, task.response)
+	if body.Topology != nil && task.Items[0].Body != nil {
 		task.checkTopics(requiredTopics(body.Topology))
 	}
 	return task

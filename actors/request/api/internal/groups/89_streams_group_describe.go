@@ -22,16 +22,8 @@ func StreamsGroupDescribe(env *request.Env, client request.Client, r *protocol.R
 	task := common.NewGroupsTask(env, client)
 	served := streamsGroupsEnabled(env)
 	for _, group := range body.Groups {
-		one := common.CoordinatorCall{Key: group, Body: streams.Describe{}}
-		switch {
-		case !served:
-			one.Reject(protocol.UnsupportedVersion)
-		case group == "":
-			one.Reject(protocol.InvalidGroupID)
-		default:
-			one.Reject(env.Refusal(client, acl.Describe, acl.Group(group)))
-		}
-		task.Items = append(task.Items, one)
+		task.Items = append(task.Items,
+			common.NewEpochGroupCall(env, client, served, group, acl.Describe, streams.Describe{}))
 	}
 	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrStreamsGroupDescribeResponse()

@@ -35,33 +35,24 @@ func RenewDelegationToken(env *request.Env, client request.Client, r *protocol.R
 func newTokenExpiry(env *request.Env, client request.Client, hmac []byte, period int64,
 	respond func(code protocol.Code, expires int64) kmsg.Response,
 ) call.Task {
-	task := &tokenExpiry{respond: respond, now: env.Now().UnixMilli()}
-	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	task := common.NewChangeTask(env, env.Settings.RequestTimeout)
+	now := env.Now().UnixMilli()
+	task.Respond = func(items []common.Change) kmsg.Response {
+		if err := items[0].Outcome(); err != nil {
+			return respond(protocol.CodeOf(err), -1)
+		}
+		if altered, is := items[0].Event.(image.TokensAltered); is && altered.ID != "" {
+			return respond(protocol.None, altered.Expires)
+		}
+		return respond(protocol.None, now)
+	}
 	if code := checkTokenAccess(env, client); code != protocol.None {
 		task.Items = []common.Change{common.RejectedChange("", code, "")}
 		return task
 	}
 	task.Items = []common.Change{{Request: controller.LimitToken{
-		Digest: users.DigestOf(hmac), By: client.Principal, Now: task.now,
-		Until: task.now + min(period, maxTokenLifetime.Milliseconds()), Remove: period < 0,
+		Digest: users.DigestOf(hmac), By: client.Principal, Now: now,
+		Until: now + min(period, maxTokenLifetime.Milliseconds()), Remove: period < 0,
 	}}}
 	return task
-}
-
-// tokenExpiry is the task of a request that changes the expiry time of a token.
-type tokenExpiry struct {
-	common.ChangeTask
-	now     int64 // milliseconds since 1970
-	respond func(code protocol.Code, expires int64) kmsg.Response
-}
-
-// Response implements call.Task.
-func (t *tokenExpiry) Response() kmsg.Response {
-	if err := t.Items[0].Outcome(); err != nil {
-		return t.respond(protocol.CodeOf(err), -1)
-	}
-	if altered, is := t.Items[0].Event.(image.TokensAltered); is && altered.ID != "" {
-		return t.respond(protocol.None, altered.Expires)
-	}
-	return t.respond(protocol.None, t.now)
 }

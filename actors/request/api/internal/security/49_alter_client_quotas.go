@@ -20,8 +20,7 @@ import (
 // atomically.
 func AlterClientQuotas(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterClientQuotasRequest)
-	task := &quotaAlteration{entries: body.Entries}
-	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	task := common.NewChangeTask(env, env.Settings.RequestTimeout)
 	refused := checkClusterChange(env, client, acl.AlterConfigs, len(body.Entries))
 	seen := make(map[quotas.Entity]bool)
 	for i := range body.Entries {
@@ -39,6 +38,7 @@ func AlterClientQuotas(env *request.Env, client request.Client, r *protocol.Requ
 		seen[entity] = seen[entity] || err == nil
 		task.Items = append(task.Items, common.Change{Request: alter, Err: err, Done: err != nil})
 	}
+	task.Respond = func(items []common.Change) kmsg.Response { return quotaResponse(body.Entries, items) }
 	return task
 }
 
@@ -68,20 +68,13 @@ func newQuotas(entry *kmsg.AlterClientQuotasRequestEntry) controller.AlterQuota 
 	return alter
 }
 
-// quotaAlteration is the task of an AlterClientQuotas request, with one item for each entry.
-type quotaAlteration struct {
-	common.ChangeTask
-	entries []kmsg.AlterClientQuotasRequestEntry
-}
-
-// Response implements call.Task.
-func (a *quotaAlteration) Response() kmsg.Response {
+// quotaResponse builds the response from one item for each entry.
+func quotaResponse(entries []kmsg.AlterClientQuotasRequestEntry, items []common.Change) kmsg.Response {
 	response := kmsg.NewPtrAlterClientQuotasResponse()
-	for i := range a.Items {
-		err := a.Items[i].Outcome()
+	for i := range items {
 		one := kmsg.NewAlterClientQuotasResponseEntry()
-		one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
-		for _, part := range partsOf(&a.entries[i]) {
+		one.ErrorCode, one.ErrorMessage = items[i].ErrorFields()
+		for _, part := range partsOf(&entries[i]) {
 			answer := kmsg.NewAlterClientQuotasResponseEntryEntity()
 			answer.Type, answer.Name = part.Type, part.Name
 			one.Entity = append(one.Entity, answer)

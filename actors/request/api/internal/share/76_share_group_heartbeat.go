@@ -18,7 +18,6 @@ import (
 // describe.
 func ShareGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ShareGroupHeartbeatRequest)
-	timeout := env.Settings.RequestTimeout
 	respond := func(one common.CoordinatorCall) kmsg.Response {
 		if response, is := one.Result.(*kmsg.ShareGroupHeartbeatResponse); is {
 			return response
@@ -28,20 +27,8 @@ func ShareGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Re
 		}
 		return share.Refused(&protocol.Error{Code: one.Code})
 	}
-	task := common.NewMemberTask(env, client, body.GroupID, body, timeout, respond)
-	one := &task.Items[0]
-	switch {
-	case !shareGroupsEnabled(env):
-		one.Body, one.Code = nil, protocol.UnsupportedVersion
-	case body.GroupID == "":
-		one.Code = protocol.InvalidRequest
-	}
-	for _, name := range body.SubscribedTopicNames {
-		if one.Body != nil {
-			one.Reject(env.RefusalInGroup(client, body.GroupID, acl.Describe, acl.Topic(name)))
-		}
-	}
-	return task
+	return common.NewHeartbeatTask(env, client, shareGroupsEnabled(env), body.GroupID, body,
+		body.SubscribedTopicNames, respond)
 }
 
 // shareGroupsEnabled reports whether the cluster has enabled share groups (KIP-932).
@@ -53,16 +40,7 @@ func shareGroupsEnabled(env *request.Env) bool {
 // are disabled, the group id is empty, or the client lacks the permission needs on the group.
 func newGroupCall(env *request.Env, client request.Client, group string, needs acl.Operation, body any,
 ) common.CoordinatorCall {
-	one := common.CoordinatorCall{Key: group, Body: body}
-	switch {
-	case !shareGroupsEnabled(env):
-		one.Reject(protocol.UnsupportedVersion)
-	case group == "":
-		one.Reject(protocol.InvalidGroupID)
-	default:
-		one.Reject(env.Refusal(client, needs, acl.Group(group)))
-	}
-	return one
+	return common.NewEpochGroupCall(env, client, shareGroupsEnabled(env), group, needs, body)
 }
 
 // errorMessage returns the error message of a failed call, or nil if the code needs none.

@@ -34,30 +34,40 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 	for i := range body.Topics {
 		names[i] = body.Topics[i].Topic
 	}
-	duplicates, reported := repeated(names), make(map[string]bool)
-	for i := range body.Topics {
+	task.Items = planTopics(names, func(i int) common.Change {
 		topic := &body.Topics[i]
 		switch {
-		case len(body.Topics) > common.MaxChanges:
-			task.Items = append(task.Items,
-				common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
 		case !env.MayThroughCluster(client, acl.Create, topic.Topic) &&
 			env.Refusal(client, acl.Create, acl.Topic(topic.Topic)) != protocol.None:
-			task.Items = append(task.Items, unauthorized(topic.Topic))
+			return unauthorized(topic.Topic)
 		case slices.ContainsFunc(topic.Configs, namesOriginal) && !env.May(client, acl.ClusterAction, acl.Cluster):
-			task.Items = append(task.Items, common.RejectedChange(topic.Topic, protocol.ClusterAuthorizationFailed,
-				"Creating a copy takes ClusterAction on the cluster."))
-		case !duplicates[topic.Topic]:
-			task.Items = append(task.Items,
-				common.Change{Name: topic.Topic, Request: newTopic(topic, body.ValidateOnly)})
-		case !reported[topic.Topic]:
-			reported[topic.Topic] = true
-			task.Items = append(task.Items,
-				common.RejectedChange(topic.Topic, protocol.InvalidRequest, "Duplicate topic name."))
+			return common.RejectedChange(topic.Topic, protocol.ClusterAuthorizationFailed,
+				"Creating a copy takes ClusterAction on the cluster.")
 		}
-	}
+		return common.Change{Name: topic.Topic, Request: newTopic(topic, body.ValidateOnly)}
+	})
 	task.quota = chargeMutations(env, client, body.Version >= 6, task.Items)
 	return task
+}
+
+// planTopics returns the items for the topics of a request. plan returns the change for names[i], or its
+// refusal. A topic that is named more than once and is not refused gets a single item, which has failed.
+func planTopics(names []string, plan func(i int) common.Change) (items []common.Change) {
+	duplicates, reported := repeated(names), make(map[string]bool)
+	for i, name := range names {
+		if len(names) > common.MaxChanges {
+			items = append(items, common.Change{Name: name, Err: common.ErrTooManyChanges, Done: true})
+			continue
+		}
+		switch item := plan(i); {
+		case item.Done || !duplicates[name]:
+			items = append(items, item)
+		case !reported[name]:
+			reported[name] = true
+			items = append(items, common.RejectedChange(name, protocol.InvalidRequest, "Duplicate topic name."))
+		}
+	}
+	return items
 }
 
 func namesOriginal(c kmsg.CreateTopicsRequestTopicConfig) bool {

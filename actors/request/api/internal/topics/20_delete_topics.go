@@ -227,9 +227,7 @@ func (t *topicDeletion) Response() kmsg.Response {
 		if name != "" || t.keys[i].named {
 			answer.Topic = &name
 		}
-		if err := t.Items[i].Outcome(); err != nil {
-			answer.ErrorCode, answer.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
-		}
+		answer.ErrorCode, answer.ErrorMessage = t.Items[i].ErrorFields()
 		response.Topics = append(response.Topics, answer)
 	}
 	return response

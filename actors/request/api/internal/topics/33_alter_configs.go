@@ -26,30 +26,19 @@ func AlterConfigs(env *request.Env, client request.Client, r *protocol.Request) 
 			all[i].set(one.Name, controller.Set, one.Value)
 		}
 	}
-	task := &configReplacement{request: body}
-	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	task := common.NewChangeTask(env, env.Settings.RequestTimeout)
 	task.Items = planAlterations(env, client, all, true, body.ValidateOnly)
-	return task
-}
-
-// configReplacement is the task of an AlterConfigs request.
-type configReplacement struct {
-	common.ChangeTask
-	request *kmsg.AlterConfigsRequest
-}
-
-// Response implements call.Task.
-func (c *configReplacement) Response() kmsg.Response {
-	response := kmsg.NewPtrAlterConfigsResponse()
-	response.Resources = make([]kmsg.AlterConfigsResponseResource, 0, len(c.Items))
-	for i := range c.Items {
-		answer := kmsg.NewAlterConfigsResponseResource()
-		answer.ResourceType = c.request.Resources[i].ResourceType
-		answer.ResourceName = c.request.Resources[i].ResourceName
-		if err := c.Items[i].Outcome(); err != nil {
-			answer.ErrorCode, answer.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+	task.Respond = func(items []common.Change) kmsg.Response {
+		response := kmsg.NewPtrAlterConfigsResponse()
+		response.Resources = make([]kmsg.AlterConfigsResponseResource, 0, len(items))
+		for i := range items {
+			answer := kmsg.NewAlterConfigsResponseResource()
+			answer.ResourceType = body.Resources[i].ResourceType
+			answer.ResourceName = body.Resources[i].ResourceName
+			answer.ErrorCode, answer.ErrorMessage = items[i].ErrorFields()
+			response.Resources = append(response.Resources, answer)
 		}
-		response.Resources = append(response.Resources, answer)
+		return response
 	}
-	return response
+	return task
 }

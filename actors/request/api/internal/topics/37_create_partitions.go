@@ -20,31 +20,30 @@ import (
 // The response waits until the new partitions have leaders, as that of CreateTopics does.
 func CreatePartitions(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.CreatePartitionsRequest)
-	task := &partitionCreation{}
-	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
+	task := common.NewChangeTask(env, env.Timeout(body.TimeoutMillis))
 	names := make([]string, len(body.Topics))
 	for i := range body.Topics {
 		names[i] = body.Topics[i].Topic
 	}
-	duplicates, reported := repeated(names), make(map[string]bool)
-	for i := range body.Topics {
-		topic := &body.Topics[i]
-		switch {
-		case len(body.Topics) > common.MaxChanges:
-			task.Items = append(task.Items,
-				common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
-		case env.Refusal(client, acl.Alter, acl.Topic(topic.Topic)) != protocol.None:
-			task.Items = append(task.Items, unauthorized(topic.Topic))
-		case !duplicates[topic.Topic]:
-			request := morePartitions(topic, body.ValidateOnly)
-			task.Items = append(task.Items, common.Change{Name: topic.Topic, Request: request})
-		case !reported[topic.Topic]:
-			reported[topic.Topic] = true
-			task.Items = append(task.Items,
-				common.RejectedChange(topic.Topic, protocol.InvalidRequest, "Duplicate topic name."))
+	task.Items = planTopics(names, func(i int) common.Change {
+		if env.Refusal(client, acl.Alter, acl.Topic(names[i])) != protocol.None {
+			return unauthorized(names[i])
 		}
+		return common.Change{Name: names[i], Request: morePartitions(&body.Topics[i], body.ValidateOnly)}
+	})
+	quota := chargeMutations(env, client, body.Version >= 3, task.Items)
+	task.Respond = func(items []common.Change) kmsg.Response {
+		response := kmsg.NewPtrCreatePartitionsResponse()
+		response.ThrottleMillis = quota.throttleMillis()
+		response.Topics = make([]kmsg.CreatePartitionsResponseTopic, 0, len(items))
+		for i := range items {
+			answer := kmsg.NewCreatePartitionsResponseTopic()
+			answer.Topic = items[i].Name
+			answer.ErrorCode, answer.ErrorMessage = items[i].ErrorFields()
+			response.Topics = append(response.Topics, answer)
+		}
+		return response
 	}
-	task.quota = chargeMutations(env, client, body.Version >= 3, task.Items)
 	return task
 }
 
@@ -61,26 +60,4 @@ func morePartitions(t *kmsg.CreatePartitionsRequestTopic, validateOnly bool) con
 		r.Assignments = append(r.Assignments, assignment.Replicas)
 	}
 	return r
-}
-
-// partitionCreation is the task of a CreatePartitions request.
-type partitionCreation struct {
-	common.ChangeTask
-	quota mutationQuota
-}
-
-// Response implements call.Task.
-func (p *partitionCreation) Response() kmsg.Response {
-	response := kmsg.NewPtrCreatePartitionsResponse()
-	response.ThrottleMillis = p.quota.throttleMillis()
-	response.Topics = make([]kmsg.CreatePartitionsResponseTopic, 0, len(p.Items))
-	for i := range p.Items {
-		answer := kmsg.NewCreatePartitionsResponseTopic()
-		answer.Topic = p.Items[i].Name
-		if err := p.Items[i].Outcome(); err != nil {
-			answer.ErrorCode, answer.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
-		}
-		response.Topics = append(response.Topics, answer)
-	}
-	return response
 }

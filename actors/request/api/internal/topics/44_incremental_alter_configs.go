@@ -25,30 +25,19 @@ func IncrementalAlterConfigs(env *request.Env, client request.Client, r *protoco
 			all[i].set(one.Name, controller.Operation(one.Op), one.Value)
 		}
 	}
-	task := &configAlteration{request: body}
-	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	task := common.NewChangeTask(env, env.Settings.RequestTimeout)
 	task.Items = planAlterations(env, client, all, false, body.ValidateOnly)
-	return task
-}
-
-// configAlteration is the task of an IncrementalAlterConfigs request.
-type configAlteration struct {
-	common.ChangeTask
-	request *kmsg.IncrementalAlterConfigsRequest
-}
-
-// Response implements call.Task.
-func (c *configAlteration) Response() kmsg.Response {
-	response := kmsg.NewPtrIncrementalAlterConfigsResponse()
-	response.Resources = make([]kmsg.IncrementalAlterConfigsResponseResource, 0, len(c.Items))
-	for i := range c.Items {
-		answer := kmsg.NewIncrementalAlterConfigsResponseResource()
-		answer.ResourceType = c.request.Resources[i].ResourceType
-		answer.ResourceName = c.request.Resources[i].ResourceName
-		if err := c.Items[i].Outcome(); err != nil {
-			answer.ErrorCode, answer.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+	task.Respond = func(items []common.Change) kmsg.Response {
+		response := kmsg.NewPtrIncrementalAlterConfigsResponse()
+		response.Resources = make([]kmsg.IncrementalAlterConfigsResponseResource, 0, len(items))
+		for i := range items {
+			answer := kmsg.NewIncrementalAlterConfigsResponseResource()
+			answer.ResourceType = body.Resources[i].ResourceType
+			answer.ResourceName = body.Resources[i].ResourceName
+			answer.ErrorCode, answer.ErrorMessage = items[i].ErrorFields()
+			response.Resources = append(response.Resources, answer)
 		}
-		response.Resources = append(response.Resources, answer)
+		return response
 	}
-	return response
+	return task
 }

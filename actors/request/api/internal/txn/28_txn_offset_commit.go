@@ -234,18 +234,12 @@ func codeOfVerification(code protocol.Code, version int16) protocol.Code {
 // Response implements call.Task.
 func (t *transactionalCommit) Response() kmsg.Response {
 	response := kmsg.NewPtrTxnOffsetCommitResponse()
-	outcomes, codes := t.outcomes, t.codes
+	outcomes := common.Outcomes{Known: t.outcomes, Code: t.code, Codes: t.codes}
 	for _, topic := range t.request.Topics {
 		answer := kmsg.NewTxnOffsetCommitResponseTopic()
 		answer.Topic, answer.TopicID = topic.Topic, topic.TopicID
 		for _, p := range topic.Partitions {
-			code := outcomes[0]
-			outcomes = outcomes[1:]
-			if code == common.Forwarded {
-				if code = t.code; code == protocol.None {
-					code, codes = codes[0], codes[1:]
-				}
-			}
+			code := outcomes.Next()
 			if code == protocol.CoordinatorLoadInProgress && t.request.Version < 2 {
 				code = protocol.CoordinatorNotAvailable // The other code is fatal before Kafka 2.0.
 			}
