@@ -39,7 +39,7 @@ func (g *Group) Join(now time.Time, who client, r *kmsg.JoinGroupRequest, topics
 	m := g.advance(now, from, next, has, topics)
 	g.renewSession(now, m)
 	timers := g.timersOf(m.id)
-	timers.join, timers.rebalance, timers.sync = time.Time{}, time.Time{}, g.deadlines.Set(now.Add(m.rebalance))
+	timers.join, timers.rebalance, timers.sync = time.Time{}, time.Time{}, g.SetDeadline(now.Add(m.rebalance))
 	if from.replaces != nil && from.replaces.classic == nil && g.canDowngrade(nil, len(g.members)) {
 		g.downgrade(nil, !next.sameSubscription(from.replaces), topics)
 	}
@@ -196,7 +196,7 @@ func (g *Group) Sync(now time.Time, r *kmsg.SyncGroupRequest, topics Topics) *km
 // expectJoin gives a classic member the time of its rebalance timeout to join again.
 func (g *Group) expectJoin(now time.Time, m *member) {
 	if timers := g.timersOf(m.id); timers.join.IsZero() {
-		timers.join = g.deadlines.Set(now.Add(m.rebalance))
+		timers.join = g.SetDeadline(now.Add(m.rebalance))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/kit/planted"
-	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // State is the state of a group. The package comment describes the states.
@@ -80,12 +79,11 @@ type Group struct {
 	id       string
 	state
 	membership.Causes
+	membership.Deadlines
+	membership.Outbox
 	timers     map[string]*timers
 	assignedAt time.Time // when this coordinator last computed a target; zero if it has not
-	deadlines  membership.Deadlines
-	undo       *undo // state that Settle restores on failure; nil if unchanged
-
-	out        []batch.Record
+	undo       *undo     // state that Settle restores on failure; nil if unchanged
 	downgraded *classic.Exported
 }
 
@@ -124,7 +122,7 @@ type timers struct {
 // New returns an empty group.
 func New(id string, settings *Settings) *Group {
 	return &Group{
-		settings: settings, id: id, timers: map[string]*timers{},
+		settings: settings, id: id, Outbox: membership.Outbox{Group: id}, timers: map[string]*timers{},
 		state: state{
 			targetEpoch: -1, members: map[string]*member{}, statics: map[string]string{},
 			target: map[string]records.Partitions{}, topics: map[string]records.Topic{},
@@ -170,21 +168,9 @@ func (g *Group) SubscribesTo(topic string) bool {
 // ConsumedTopics returns the topics that the members subscribe to, by name or by regular expression.
 func (g *Group) ConsumedTopics() []string { return slices.Collect(maps.Keys(g.topics)) }
 
-// Take returns the records of the calls since the last Take. They must be written atomically.
-func (g *Group) Take() []batch.Record {
-	out := g.out
-	g.out = nil
-	return out
-}
-
 // Downgraded returns the classic group that replaces this one once the records of the last call are
 // committed; nil if the group goes on.
 func (g *Group) Downgraded() *classic.Exported { return g.downgraded }
-
-// write queues a record for the log. A nil value is a tombstone.
-func (g *Group) write(kind records.Kind, name string, value []byte) {
-	g.out = append(g.out, records.EpochGroupKey{Kind: kind, Group: g.id, Name: name}.Record(value))
-}
 
 // put stores the new state of a member.
 func (g *Group) put(m *member) {
@@ -267,7 +253,7 @@ func (g *Group) timersOf(id string) *timers {
 
 // renewSession restarts the session timeout of a member.
 func (g *Group) renewSession(now time.Time, m *member) {
-	g.timersOf(m.id).session = g.deadlines.Set(now.Add(m.sessionTime(g.settings)))
+	g.timersOf(m.id).session = g.SetDeadline(now.Add(m.sessionTime(g.settings)))
 }
 
 // client is the client that sends a request, as the record of a member keeps it.

@@ -115,6 +115,6 @@ func (g *Group) watchRevocation(now time.Time, before, m *member) {
 	case m.classic != nil || m.state != membership.Unrevoked && len(g.unacknowledged(m, timers.acked)) == 0:
 		timers.rebalance = time.Time{}
 	case timers.rebalance.IsZero() || !m.sameAssignment(before):
-		timers.rebalance = g.deadlines.Set(now.Add(m.rebalance))
+		timers.rebalance = g.SetDeadline(now.Add(m.rebalance))
 	}
 }

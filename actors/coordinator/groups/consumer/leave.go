@@ -44,7 +44,7 @@ func (g *Group) leaveTemporarily(m *member) {
 	gone.epoch, gone.revoking = membership.Absent, nil
 	g.put(&gone)
 	g.timersOf(m.id).rebalance = time.Time{}
-	g.write(records.CurrentKind, m.id, records.CurrentValue(gone.current()))
+	g.Write(records.CurrentKind, m.id, records.CurrentValue(gone.current()))
 }
 
 // fence removes a member from the group. The next heartbeat of another member reassigns its partitions. If
@@ -69,18 +69,15 @@ func (g *Group) afterRemoval(topics Topics) {
 	g.saveUndo()
 	if read := g.subscribed(topics); !maps.Equal(read, g.topics) {
 		g.topics = read
-		g.write(records.TopicsKind, "", records.TopicsValue(inOrder(read)))
+		g.Write(records.TopicsKind, "", records.TopicsValue(inOrder(read)))
 	}
 	g.epoch++
-	g.write(records.EpochKind, "", records.EpochValue(g.epoch))
+	g.Write(records.EpochKind, "", records.EpochValue(g.epoch))
 	if len(g.members) == 0 { // An empty group needs no assignment.
 		g.targetEpoch = g.epoch
-		g.write(records.TargetEpochKind, "", records.EpochValue(g.epoch))
+		g.Write(records.TargetEpochKind, "", records.EpochValue(g.epoch))
 	}
 }
-
-// fenceRetryDelay is the delay before a member is fenced again if its removal could not be written.
-const fenceRetryDelay = time.Second
 
 // Tick fences the members with an expired deadline, unless the group is being downgraded.
 func (g *Group) Tick(now time.Time, topics Topics) {
@@ -88,7 +85,7 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 		m, t := g.members[id], g.timersOf(id)
 		if g.downgraded == nil && t.over(now) {
 			g.NoteCause(g.epoch, m.identify(), membership.Timeout(membership.Passed(now, t.session)), nil)
-			*t = timers{session: g.deadlines.Set(now.Add(fenceRetryDelay))}
+			*t = timers{session: g.SetDeadline(now.Add(membership.FenceRetryDelay))}
 			g.fence(m, topics)
 		}
 	}
@@ -98,11 +95,6 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 func (t *timers) over(now time.Time) bool {
 	return membership.Passed(now, t.session, t.rebalance, t.join, t.sync)
 }
-
-// NextNewDeadline returns the earliest deadline that was set since the previous call, or zero if there is
-// none. A caller that has already scheduled a tick for the older deadlines uses it to avoid scanning all
-// members.
-func (g *Group) NextNewDeadline() time.Time { return g.deadlines.NextNewDeadline() }
 
 // Next returns the time at which Tick is next due, or zero if there is no deadline. It scans all members.
 func (g *Group) Next() time.Time {
@@ -128,16 +120,16 @@ func (g *Group) tombstones() {
 	ids := slices.Sorted(maps.Keys(g.members))
 	for _, kind := range []records.Kind{records.CurrentKind, records.TargetKind} {
 		for _, id := range ids {
-			g.write(kind, id, nil)
+			g.Write(kind, id, nil)
 		}
 	}
-	g.write(records.TargetEpochKind, "", nil)
+	g.Write(records.TargetEpochKind, "", nil)
 	for _, id := range ids {
-		g.write(records.MemberKind, id, nil)
+		g.Write(records.MemberKind, id, nil)
 	}
 	for _, expression := range slices.Sorted(maps.Keys(g.regexes)) {
-		g.write(records.RegexKind, expression, nil)
+		g.Write(records.RegexKind, expression, nil)
 	}
-	g.write(records.TopicsKind, "", nil)
-	g.write(records.EpochKind, "", nil)
+	g.Write(records.TopicsKind, "", nil)
+	g.Write(records.EpochKind, "", nil)
 }

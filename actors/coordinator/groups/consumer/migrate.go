@@ -41,15 +41,15 @@ func Upgrade(id string, from classic.Exported, settings *Settings, now time.Time
 	}
 	ids := slices.Sorted(maps.Keys(g.members))
 	for _, name := range ids {
-		g.write(records.MemberKind, name, records.MemberValue(g.members[name].record()))
+		g.Write(records.MemberKind, name, records.MemberValue(g.members[name].record()))
 	}
-	g.write(records.EpochKind, "", records.EpochValue(g.epoch))
+	g.Write(records.EpochKind, "", records.EpochValue(g.epoch))
 	for _, name := range ids {
-		g.write(records.TargetKind, name, records.TargetValue(g.target[name]))
+		g.Write(records.TargetKind, name, records.TargetValue(g.target[name]))
 	}
-	g.write(records.TargetEpochKind, "", records.EpochValue(g.targetEpoch))
+	g.Write(records.TargetEpochKind, "", records.EpochValue(g.targetEpoch))
 	for _, name := range ids {
-		g.write(records.CurrentKind, name, records.CurrentValue(g.members[name].current()))
+		g.Write(records.CurrentKind, name, records.CurrentValue(g.members[name].current()))
 	}
 	return g, nil
 }

@@ -50,7 +50,7 @@ func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Setti
 		timers.unreported, timers.resend = true, true
 		// A static member that is temporarily away has nothing to revoke, though its state may say so.
 		if len(m.revoking) > 0 && m.classic == nil {
-			g.timersOf(name).rebalance = g.deadlines.Set(now.Add(m.rebalance))
+			g.timersOf(name).rebalance = g.SetDeadline(now.Add(m.rebalance))
 		}
 	}
 	g.undo = nil

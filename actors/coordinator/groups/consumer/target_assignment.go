@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/assignor"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/internal/evidence"
 )
@@ -26,7 +27,7 @@ func (g *Group) advance(now time.Time, from admitted, next *member, has ownedPar
 	}
 	if from.isNew || !next.sameMetadata(from.m) {
 		g.put(next)
-		g.write(records.MemberKind, next.id, records.MemberValue(next.record()))
+		g.Write(records.MemberKind, next.id, records.MemberValue(next.record()))
 	} else if g.filters(next) && next.stale {
 		g.put(next)
 	}
@@ -49,7 +50,7 @@ func (g *Group) advance(now time.Time, from admitted, next *member, has ownedPar
 	}
 	if !m.sameAssignment(next) || from.isNew {
 		g.put(m)
-		g.write(records.CurrentKind, m.id, records.CurrentValue(m.current()))
+		g.Write(records.CurrentKind, m.id, records.CurrentValue(m.current()))
 	}
 	return m
 }
@@ -60,20 +61,17 @@ func (g *Group) replace(old, next *member) {
 	g.erase(old)
 	g.setTarget(next.id, target, true)
 	g.put(next)
-	g.write(records.TargetKind, next.id, records.TargetValue(target))
+	g.Write(records.TargetKind, next.id, records.TargetValue(target))
 }
 
 // erase removes a member with all its records.
 func (g *Group) erase(m *member) {
 	g.drop(m.id)
 	g.setTarget(m.id, nil, false)
-	g.write(records.CurrentKind, m.id, nil)
-	g.write(records.TargetKind, m.id, nil)
-	g.write(records.MemberKind, m.id, nil)
+	g.Write(records.CurrentKind, m.id, nil)
+	g.Write(records.TargetKind, m.id, nil)
+	g.Write(records.MemberKind, m.id, nil)
 }
-
-// emptyEpoch is the epoch of a group before its first member joins, as in Kafka.
-const emptyEpoch = 1
 
 // The cost of a target assignment grows with the number of members, and every join invalidates the target. A
 // group with more than smallGroupSize members therefore waits assignDelayPerMember for each member between
@@ -113,12 +111,12 @@ func (g *Group) refresh(now time.Time, topics Topics, bump bool, added *member) 
 	if !maps.Equal(read, g.topics) {
 		g.saveUndo()
 		g.topics, bump = read, true
-		g.write(records.TopicsKind, "", records.TopicsValue(inOrder(read)))
+		g.Write(records.TopicsKind, "", records.TopicsValue(inOrder(read)))
 	}
 	if bump {
 		g.saveUndo()
-		g.epoch = max(g.epoch, emptyEpoch) + 1
-		g.write(records.EpochKind, "", records.EpochValue(g.epoch))
+		g.epoch = max(g.epoch, membership.EmptyEpoch) + 1
+		g.Write(records.EpochKind, "", records.EpochValue(g.epoch))
 	}
 	g.seen = topics.Version() // after touch, so that an undone change checks the topics again
 }
@@ -202,7 +200,7 @@ func (g *Group) resolveRegexes(now time.Time, topics Topics) bool {
 		g.saveUndo()
 		x := records.Regex{Topics: found, Version: int64(topics.Version()), Time: now.UnixMilli()}
 		g.regexes[expression], changed = x, true
-		g.write(records.RegexKind, expression, records.RegexValue(&x))
+		g.Write(records.RegexKind, expression, records.RegexValue(&x))
 	}
 	return changed
 }
@@ -247,7 +245,7 @@ func (g *Group) forget(wanted map[string]bool) bool {
 		if !wanted[expression] {
 			g.saveUndo()
 			delete(g.regexes, expression)
-			g.write(records.RegexKind, expression, nil)
+			g.Write(records.RegexKind, expression, nil)
 			changed = true
 		}
 	}
@@ -282,10 +280,10 @@ func (g *Group) updateTarget() {
 			continue
 		}
 		g.setTarget(id, target[id], true)
-		g.write(records.TargetKind, id, records.TargetValue(target[id]))
+		g.Write(records.TargetKind, id, records.TargetValue(target[id]))
 	}
 	g.targetEpoch = g.epoch
-	g.write(records.TargetEpochKind, "", records.EpochValue(g.epoch))
+	g.Write(records.TargetEpochKind, "", records.EpochValue(g.epoch))
 }
 
 // Assignor returns the name of the assignor that most members ask for, the default one if none does.

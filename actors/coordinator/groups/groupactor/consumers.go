@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/consumer"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/protocol"
@@ -102,7 +103,7 @@ func (c *core) converted(now time.Time, r *kmsg.ConsumerGroupHeartbeatRequest, a
 	refused := protocol.Errorf(protocol.GroupIDNotFound, "Group %s is not a consumer group.", c.id)
 	switch {
 	case c.isMovedMember(r.MemberEpoch):
-		return nil, c.unknownMember(r.MemberID)
+		return nil, membership.Unknown(r.MemberID, c.id)
 	case r.MemberEpoch != 0:
 		return nil, refused
 	case old.Size() == 0:

@@ -265,10 +265,6 @@ func (c *core) isMovedMember(epoch int32) bool {
 	return epoch > 0 && c.classic.Size() == 0 && c.offsets.Len() > 0
 }
 
-func (c *core) unknownMember(id string) error {
-	return protocol.Errorf(protocol.UnknownMemberID, "Member %s is not a member of group %s.", id, c.id)
-}
-
 // begin replaces the classic group with a new epoch-based group. If the request is rejected, the classic
 // group stays unchanged.
 func (c *core) begin(now time.Time, q queued, kind *kind, at topics) {

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/streams"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
@@ -21,7 +22,7 @@ var streamsKind = kind{
 	begin: func(c *core, _ time.Time, body any, _ topics) (epochGroup, error) {
 		r := body.(*kmsg.StreamsGroupHeartbeatRequest)
 		if c.isMovedMember(r.MemberEpoch) {
-			return nil, c.unknownMember(r.MemberID)
+			return nil, membership.Unknown(r.MemberID, c.id)
 		}
 		if r.MemberEpoch != 0 || c.classic.Size() > 0 {
 			return nil, protocol.Errorf(protocol.GroupIDNotFound, "Group %s is not a streams group.", c.id)

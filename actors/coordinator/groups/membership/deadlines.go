@@ -2,11 +2,14 @@ package membership
 
 import "time"
 
+// FenceRetryDelay is the delay before a member is fenced again if its removal could not be written.
+const FenceRetryDelay = time.Second
+
 // Deadlines tracks the earliest of the deadlines that a group has recently set for its members.
 type Deadlines struct{ first time.Time }
 
-// Set notes a deadline that is being set, and returns it.
-func (d *Deadlines) Set(deadline time.Time) time.Time {
+// SetDeadline notes a deadline that is being set, and returns it.
+func (d *Deadlines) SetDeadline(deadline time.Time) time.Time {
 	d.first = First(d.first, deadline)
 	return deadline
 }

@@ -30,6 +30,9 @@ func ReadState(number int8) (State, error) {
 	return State(number), nil
 }
 
+// EmptyEpoch is the epoch of a group before its first member joins, as in Kafka.
+const EmptyEpoch = 1
+
 // Special member epochs in a heartbeat.
 const (
 	Leaving = -1 // a member leaves

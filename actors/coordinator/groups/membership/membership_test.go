@@ -14,9 +14,9 @@ func TestDeadlinesOfNobodyAreNone(t *testing.T) {
 		t.Error("a deadline has passed from its own time on, and never without one")
 	}
 	var d Deadlines
-	d.Set(at.Add(2))
-	d.Set(at)
-	d.Set(at.Add(1))
+	d.SetDeadline(at.Add(2))
+	d.SetDeadline(at)
+	d.SetDeadline(at.Add(1))
 	if first := d.NextNewDeadline(); first != at || !d.NextNewDeadline().IsZero() {
 		t.Errorf("got %s, want the first deadline, once", first)
 	}

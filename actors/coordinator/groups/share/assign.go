@@ -37,10 +37,10 @@ func (g *Group) advance(now time.Time, topics Topics, bump bool) {
 func (g *Group) bumpEpoch() {
 	g.saveUndo()
 	g.epoch++
-	g.write(records.ShareEpochKind, "", records.ShareEpochValue(g.epoch, g.hash))
+	g.Write(records.ShareEpochKind, "", records.ShareEpochValue(g.epoch, g.hash))
 	if len(g.members) == 0 { // An empty group needs no assignment.
 		g.targetEpoch = g.epoch
-		g.write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, time.Time{}))
+		g.Write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, time.Time{}))
 	}
 }
 
@@ -115,10 +115,10 @@ func (g *Group) updateTarget(now time.Time, topics Topics) {
 			continue
 		}
 		g.target[id] = next
-		g.write(records.ShareTargetKind, id, records.TargetValue(next))
+		g.Write(records.ShareTargetKind, id, records.TargetValue(next))
 	}
 	g.targetEpoch = g.epoch
-	g.write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, now))
+	g.Write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, now))
 	if len(ready) > 0 {
 		g.assignedAt = now
 	}

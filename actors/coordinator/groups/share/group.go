@@ -7,7 +7,6 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // Settings are the configs that apply to a group.
@@ -32,12 +31,12 @@ type Group struct {
 	id       string
 	state
 	membership.Causes
+	membership.Deadlines
+	membership.Outbox
 	before     *state               // state that Settle restores on failure; nil if unchanged
 	sessions   map[string]time.Time // session deadlines, by member id
-	deadlines  membership.Deadlines
-	assignedAt time.Time // when this coordinator last computed a non-empty target
+	assignedAt time.Time            // when this coordinator last computed a non-empty target
 	stateOps   stateOps
-	out        []batch.Record
 }
 
 // state is the part of a group that is stored in the log. Its members and partition sets are immutable.
@@ -55,7 +54,7 @@ type state struct {
 // New returns an empty group.
 func New(id string, settings *Settings) *Group {
 	return &Group{
-		settings: settings, id: id, sessions: map[string]time.Time{},
+		settings: settings, id: id, Outbox: membership.Outbox{Group: id}, sessions: map[string]time.Time{},
 		state: state{
 			targetEpoch: -1, members: map[string]*member{}, target: map[string]records.Partitions{},
 		},
@@ -95,13 +94,6 @@ func (g *Group) saveUndo() {
 	}
 }
 
-// Take returns the records of the calls since the last Take. They must be written atomically.
-func (g *Group) Take() []batch.Record {
-	out := g.out
-	g.out = nil
-	return out
-}
-
 // Settle confirms the changes since the last Settle if their records are committed, and rolls them back
 // otherwise.
 func (g *Group) Settle(committed bool) {
@@ -114,20 +106,10 @@ func (g *Group) Settle(committed bool) {
 	maps.DeleteFunc(g.sessions, func(id string, _ time.Time) bool { return g.members[id] == nil })
 }
 
-// write queues a record for the log. A nil value is a tombstone.
-func (g *Group) write(kind records.Kind, name string, value []byte) {
-	g.out = append(g.out, records.EpochGroupKey{Kind: kind, Group: g.id, Name: name}.Record(value))
-}
-
 // renewSession restarts the session timeout of a member.
 func (g *Group) renewSession(now time.Time, id string) {
-	g.sessions[id] = g.deadlines.Set(now.Add(g.settings.Session))
+	g.sessions[id] = g.SetDeadline(now.Add(g.settings.Session))
 }
-
-// NextNewDeadline returns the earliest deadline that was set since the previous call, or zero if there is
-// none. A caller that has already scheduled a tick for the older deadlines uses it to avoid scanning all
-// members.
-func (g *Group) NextNewDeadline() time.Time { return g.deadlines.NextNewDeadline() }
 
 // Next returns the time at which Tick is next due, or zero if there is no deadline.
 func (g *Group) Next() time.Time {

@@ -27,7 +27,7 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ShareGroupHeartbeat
 	if isNew || !m.sameMetadata(before) {
 		g.saveUndo()
 		g.members[m.id] = m
-		g.write(records.ShareMemberKind, m.id, records.ShareMemberValue(m.record()))
+		g.Write(records.ShareMemberKind, m.id, records.ShareMemberValue(m.record()))
 	}
 	if isNew {
 		g.NoteCause(g.epoch, m.identify(), evidence.Joined, nil)
@@ -58,7 +58,7 @@ func (g *Group) reconcile(m *member, isNew bool) *member {
 	next.assigned = target
 	g.saveUndo()
 	g.members[m.id] = &next
-	g.write(records.ShareCurrentKind, m.id, records.ShareCurrentValue(next.current()))
+	g.Write(records.ShareCurrentKind, m.id, records.ShareCurrentValue(next.current()))
 	return &next
 }
 
@@ -102,7 +102,7 @@ func (g *Group) erase(topics Topics, ids ...string) {
 		for _, kind := range []records.Kind{
 			records.ShareCurrentKind, records.ShareTargetKind, records.ShareMemberKind,
 		} {
-			g.write(kind, id, nil)
+			g.Write(kind, id, nil)
 		}
 	}
 	g.hash = hashOf(g.ready(g.subscribed(topics)))

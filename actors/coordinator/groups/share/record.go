@@ -68,7 +68,7 @@ func (g *Group) Remove() {
 	for _, kind := range []records.Kind{
 		records.ShareTargetEpochKind, records.ShareStateKind, records.ShareEpochKind,
 	} {
-		g.write(kind, "", nil)
+		g.Write(kind, "", nil)
 	}
 	g.dead = true
 }

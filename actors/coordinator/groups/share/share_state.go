@@ -98,7 +98,7 @@ func (g *Group) setShareState(next records.ShareState) {
 	})
 	g.saveUndo()
 	g.shareState = next
-	g.write(records.ShareStateKind, "", records.ShareStateValue(&next))
+	g.Write(records.ShareStateKind, "", records.ShareStateValue(&next))
 }
 
 // maybeInitialize starts an operation for the initializing partitions, unless another operation is in

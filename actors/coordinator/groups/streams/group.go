@@ -6,7 +6,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // State is the state of a group. The package comment describes the states.
@@ -57,24 +56,23 @@ type Group struct {
 	id       string
 	state
 	membership.Causes
+	membership.Deadlines
+	membership.Outbox
 	known      map[string]*volatileState
 	delayUntil time.Time // end of the initial rebalance delay
 	assignedAt time.Time // when the last target was made
 	undone     bool      // the last target failed; only a heartbeat, not a tick, retries it
-	deadlines  membership.Deadlines
-	shutdown   string // member that requested the application's shutdown, if any
-	endpoints  int32  // endpoint information epoch
+	shutdown   string    // member that requested the application's shutdown, if any
+	endpoints  int32     // endpoint information epoch
 	latest     cachedPlan
 	undo       *state // state that Settle restores on failure; nil if unchanged
-
-	out []batch.Record
 }
 
 // state is the part of a group that is stored in the log or derived from it. The values of its maps are
 // immutable. saveUndo must precede every change.
 type state struct {
 	epoch       int32
-	targetEpoch int32 // emptyEpoch before the first target: until then members have nothing
+	targetEpoch int32 // EmptyEpoch before the first target: until then members have nothing
 	members     map[string]*member
 	statics     map[string]string // instance id → member id
 	target      map[string]records.Roles
@@ -90,11 +88,11 @@ type state struct {
 // New returns an empty group.
 func New(id string, settings *Settings) *Group {
 	return &Group{
-		settings: settings, id: id, known: map[string]*volatileState{},
+		settings: settings, id: id, Outbox: membership.Outbox{Group: id}, known: map[string]*volatileState{},
 		state: state{
-			targetEpoch: emptyEpoch, validated: -1, members: map[string]*member{}, statics: map[string]string{},
-			target: map[string]records.Roles{}, active: map[records.Task]string{},
-			replicas: map[records.Task][]string{},
+			targetEpoch: membership.EmptyEpoch, validated: -1, members: map[string]*member{},
+			statics: map[string]string{}, target: map[string]records.Roles{},
+			active: map[records.Task]string{}, replicas: map[records.Task][]string{},
 		},
 	}
 }
@@ -130,18 +128,6 @@ func (g *Group) Size() int { return len(g.members) }
 
 // Recorded reports whether the group has records in the log, counting uncommitted ones.
 func (g *Group) Recorded() bool { return g.epoch > 0 || len(g.members) > 0 }
-
-// Take returns the records of the calls since the last Take. They must be written atomically.
-func (g *Group) Take() []batch.Record {
-	out := g.out
-	g.out = nil
-	return out
-}
-
-// write queues a record for the log. A nil value is a tombstone.
-func (g *Group) write(kind records.Kind, name string, value []byte) {
-	g.out = append(g.out, records.EpochGroupKey{Kind: kind, Group: g.id, Name: name}.Record(value))
-}
 
 // put stores the new state of a member.
 func (g *Group) put(m *member) {

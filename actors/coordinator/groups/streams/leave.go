@@ -47,7 +47,7 @@ func (g *Group) leaveTemporarily(m *member) {
 	gone.epoch, gone.revoking = membership.Absent, records.Roles{}
 	g.put(&gone)
 	g.volatileOf(m.id).rebalance = time.Time{}
-	g.write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(gone.current()))
+	g.Write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(gone.current()))
 }
 
 // fence removes a member from the group and begins the next epoch, whose target comes with the next heartbeat
@@ -61,12 +61,9 @@ func (g *Group) fence(m *member) {
 	g.writeEpoch()
 	if len(g.members) == 0 { // An empty group needs no assignment.
 		g.targetEpoch = g.epoch
-		g.write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.epoch, 0))
+		g.Write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.epoch, 0))
 	}
 }
-
-// fenceRetryDelay is the delay before a member is fenced again if its removal could not be written.
-const fenceRetryDelay = time.Second
 
 // Tick fences the members with an expired deadline, and computes the target assignment if it is due.
 func (g *Group) Tick(now time.Time, topics Topics) {
@@ -74,7 +71,7 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 		if known := g.volatileOf(id); known.over(now) {
 			cause := membership.Timeout(membership.Passed(now, known.session))
 			g.NoteCause(g.epoch, g.members[id].identify(), cause, nil)
-			*known = volatileState{session: g.deadlines.Set(now.Add(fenceRetryDelay))}
+			*known = volatileState{session: g.SetDeadline(now.Add(membership.FenceRetryDelay))}
 			g.fence(g.members[id])
 		}
 	}
@@ -94,14 +91,14 @@ func (k *volatileState) over(now time.Time) bool {
 
 // renewSession restarts the session timeout of a member.
 func (g *Group) renewSession(now time.Time, id string) {
-	g.volatileOf(id).session = g.deadlines.Set(now.Add(g.settings.Session))
+	g.volatileOf(id).session = g.SetDeadline(now.Add(g.settings.Session))
 }
 
 // NextNewDeadline returns the earliest deadline that was set since the previous call, or zero if there is
 // none. A caller that has already scheduled a tick for the older deadlines uses it to avoid scanning all
 // members.
 func (g *Group) NextNewDeadline() time.Time {
-	return membership.First(g.deadlines.NextNewDeadline(), g.nextAssignment())
+	return membership.First(g.Deadlines.NextNewDeadline(), g.nextAssignment())
 }
 
 // Next returns the time at which Tick is next due, or zero if there is no deadline. It scans all members.
@@ -131,8 +128,8 @@ func (g *Group) nextAssignment() time.Time {
 // Remove writes the tombstones that delete an empty group.
 func (g *Group) Remove() {
 	g.saveUndo()
-	g.write(records.StreamsTargetEpochKind, "", nil)
-	g.write(records.StreamsEpochKind, "", nil)
-	g.write(records.StreamsTopologyKind, "", nil)
+	g.Write(records.StreamsTargetEpochKind, "", nil)
+	g.Write(records.StreamsEpochKind, "", nil)
+	g.Write(records.StreamsTopologyKind, "", nil)
 	g.dead = true
 }

@@ -86,7 +86,7 @@ func (g *Group) watchRevocation(now time.Time, before, m *member) {
 	case m.state != membership.Unrevoked && len(g.unacknowledged(m)) == 0:
 		known.rebalance = time.Time{}
 	case known.rebalance.IsZero() || !m.sameAssignment(before):
-		known.rebalance = g.deadlines.Set(now.Add(m.rebalance))
+		known.rebalance = g.SetDeadline(now.Add(m.rebalance))
 	}
 }
 

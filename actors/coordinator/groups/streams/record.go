@@ -49,9 +49,9 @@ func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Setti
 		g.put(m)
 		known := g.volatileOf(name)
 		known.unreported = true
-		known.session = g.deadlines.Set(now.Add(settings.Session))
+		known.session = g.SetDeadline(now.Add(settings.Session))
 		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
-			known.rebalance = g.deadlines.Set(now.Add(m.rebalance))
+			known.rebalance = g.SetDeadline(now.Add(m.rebalance))
 		}
 	}
 	// The endpoint epoch starts from the clock, so that members do not mistake it for an epoch of the

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/sticky"
 	"github.com/chronik-go/chronik/internal/evidence"
@@ -34,12 +35,12 @@ func (g *Group) advance(now time.Time, from admitted, next *member, topology *re
 	}
 	if from.isNew || !next.sameMetadata(from.m) {
 		g.put(next)
-		g.write(records.StreamsMemberKind, next.id, records.StreamsMemberValue(next.record()))
+		g.Write(records.StreamsMemberKind, next.id, records.StreamsMemberValue(next.record()))
 	}
 	if topology != g.topology {
 		g.saveUndo()
 		g.topology = topology
-		g.write(records.StreamsTopologyKind, "", records.StreamsTopologyValue(topology))
+		g.Write(records.StreamsTopologyKind, "", records.StreamsTopologyValue(topology))
 	}
 	g.recordOwned(r, next)
 	joins := from.isNew && from.replaces == nil
@@ -60,7 +61,7 @@ func (g *Group) advance(now time.Time, from admitted, next *member, topology *re
 	}
 	if !m.sameAssignment(next) || from.isNew {
 		g.put(m)
-		g.write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(m.current()))
+		g.Write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(m.current()))
 	}
 	return m
 }
@@ -71,20 +72,17 @@ func (g *Group) replace(old, next *member) {
 	g.erase(old)
 	g.put(next)
 	g.target[next.id] = target
-	g.write(records.StreamsTargetKind, next.id, records.StreamsTargetValue(target))
+	g.Write(records.StreamsTargetKind, next.id, records.StreamsTargetValue(target))
 }
 
 // erase removes a member with all its records.
 func (g *Group) erase(m *member) {
 	g.drop(m.id)
 	delete(g.target, m.id)
-	g.write(records.StreamsCurrentKind, m.id, nil)
-	g.write(records.StreamsTargetKind, m.id, nil)
-	g.write(records.StreamsMemberKind, m.id, nil)
+	g.Write(records.StreamsCurrentKind, m.id, nil)
+	g.Write(records.StreamsTargetKind, m.id, nil)
+	g.Write(records.StreamsMemberKind, m.id, nil)
 }
-
-// emptyEpoch is the epoch of a group before its first member joins, as in Kafka.
-const emptyEpoch = 1
 
 // refresh begins the next epoch if bump is set, or if the topics of the topology or the configs have changed.
 func (g *Group) refresh(p *plan, bump bool) {
@@ -97,13 +95,13 @@ func (g *Group) refresh(p *plan, bump bool) {
 		return
 	}
 	g.saveUndo()
-	g.epoch = max(g.epoch, emptyEpoch) + 1
+	g.epoch = max(g.epoch, membership.EmptyEpoch) + 1
 	g.hash, g.validated, g.configs = p.hash, validated, configs
 	g.writeEpoch()
 }
 
 func (g *Group) writeEpoch() {
-	g.write(records.StreamsEpochKind, "", records.StreamsEpochValue(&records.StreamsEpoch{
+	g.Write(records.StreamsEpochKind, "", records.StreamsEpochValue(&records.StreamsEpoch{
 		Epoch: g.epoch, Hash: g.hash, Validated: g.validated, Configs: g.configs,
 	}))
 }
@@ -142,10 +140,10 @@ func (g *Group) maybeUpdateTarget(now time.Time, p *plan) {
 			continue
 		}
 		g.target[id] = target[id]
-		g.write(records.StreamsTargetKind, id, records.StreamsTargetValue(target[id]))
+		g.Write(records.StreamsTargetKind, id, records.StreamsTargetValue(target[id]))
 	}
 	g.targetEpoch, g.assignedAt = g.epoch, now
-	g.write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.epoch, now.UnixMilli()))
+	g.Write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.epoch, now.UnixMilli()))
 }
 
 // assignorInput returns the group as input for the sticky assignor.
