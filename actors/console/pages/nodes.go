@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 func addNodesPage() {
@@ -140,11 +141,7 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		}
 	}
 	if len(behind) > 0 {
-		text := "Not in the ISR of " + strings.Join(behind[:min(len(behind), maxNamed)], ", ")
-		if more := len(behind) - maxNamed; more > 0 {
-			text += fmt.Sprintf(" and %d more", more)
-		}
-		found = append(found, text)
+		found = append(found, "Not in the ISR of "+spelling.List(behind, ", ", maxNamed))
 	}
 	for _, obstacle := range own.Obstacles {
 		if obstacle.Node == node.ID && !obstacle.Disk {

@@ -1,13 +1,12 @@
 package controller
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/internal/spelling"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -183,10 +182,7 @@ func (p *Planner) checkDrain(tail *image.Image, r Drain) error {
 	if partitions == 0 {
 		return nil
 	}
-	named := strings.Join(topics[:min(len(topics), maxNamed)], ", ")
-	if more := len(topics) - maxNamed; more > 0 {
-		named += fmt.Sprintf(" and %d more", more)
-	}
+	named := spelling.List(topics, ", ", maxNamed)
 	return refuse(protocol.InvalidReplicationFactor, "Without broker %d there are not enough running brokers "+
 		"for all replicas: %d partitions would have one replica less each, those of the topics %s. Nothing is "+
 		"lost by that, but it has to be allowed. The flag is --fewer-replicas.", r.Broker, partitions, named)

@@ -3,11 +3,11 @@ package placement
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 // Why a partition does not get the replicas that it lacks.
@@ -107,10 +107,7 @@ func (s *shortfall) add(p *partition, cause string) {
 func (s shortfall) obstacles() (found []Obstacle) {
 	const maxNamed = 6
 	for _, stalled := range s {
-		named := strings.Join(stalled.topics[:min(len(stalled.topics), maxNamed)], ", ")
-		if more := len(stalled.topics) - maxNamed; more > 0 {
-			named += fmt.Sprintf(" and %d more", more)
-		}
+		named := spelling.List(stalled.topics, ", ", maxNamed)
 		text := fmt.Sprintf("partitions of %s lack replicas, because %s", named, stalled.cause)
 		found = append(found, Obstacle{Node: -1, Text: text, Growth: true})
 	}

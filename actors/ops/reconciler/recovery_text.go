@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 // describeBlocked lists the partitions whose recovery waits for unreachable nodes.
@@ -51,12 +52,7 @@ const maxListedPartitions = 20
 func sentences(named map[string][]string) string {
 	var parts []string
 	for _, suffix := range slices.Sorted(maps.Keys(named)) {
-		who := named[suffix]
-		text := strings.Join(who[:min(len(who), maxListedPartitions)], ", ")
-		if more := len(who) - maxListedPartitions; more > 0 {
-			text += fmt.Sprintf(" and %d more", more)
-		}
-		parts = append(parts, text+suffix)
+		parts = append(parts, spelling.List(named[suffix], ", ", maxListedPartitions)+suffix)
 	}
 	return strings.Join(parts, "; ")
 }

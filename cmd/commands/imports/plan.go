@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/spelling"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -332,10 +332,4 @@ func (r *run) show(s *session.Session) error {
 }
 
 // few names some of many topics.
-func few(topics []string) string {
-	const most = 3
-	if len(topics) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(topics[:most], ", "), len(topics)-most)
-	}
-	return strings.Join(topics, ", ")
-}
+func few(topics []string) string { return spelling.List(topics, ", ", 3) }

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/internal/spelling"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -342,5 +343,5 @@ func (r *restore) checkProblems(problems []string) error {
 		return nil
 	}
 	return fmt.Errorf("some records cannot be restored: %s. Put the objects back, choose another --backup, or "+
-		"go on without the records with --allow-missing", listed(problems, "; "))
+		"go on without the records with --allow-missing", spelling.List(problems, "; ", maxNamed))
 }

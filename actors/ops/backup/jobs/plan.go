@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/internal/spelling"
 	"github.com/chronik-go/chronik/storage/archive"
 )
 
@@ -204,13 +205,4 @@ func (p *planner) finish(topic *Topic) {
 }
 
 // named lists names in a sentence.
-func named(names []string) string { return listed(names, ", ") }
-
-// listed joins the first texts, and counts the others.
-func listed(texts []string, separator string) string {
-	text := strings.Join(texts[:min(len(texts), maxNamed)], separator)
-	if more := len(texts) - maxNamed; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}
+func named(names []string) string { return spelling.List(names, ", ", maxNamed) }

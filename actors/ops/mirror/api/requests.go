@@ -2,9 +2,7 @@ package api
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/spelling"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -194,10 +193,4 @@ type Records struct {
 type Describe struct{ Name string }
 
 // Few names some of many things.
-func Few(names []string) string {
-	const most = 3
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
+func Few(names []string) string { return spelling.List(names, ", ", 3) }
