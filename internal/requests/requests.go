@@ -87,6 +87,14 @@ func AddShareStart(r *kmsg.AlterShareGroupOffsetsRequest, topic string, partitio
 		kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: partition, StartOffset: offset})
 }
 
+// AllACLs returns the request for all ACLs of a cluster.
+func AllACLs() *kmsg.DescribeACLsRequest {
+	r := kmsg.NewPtrDescribeACLsRequest()
+	r.ResourceType, r.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
+	r.Operation, r.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
+	return r
+}
+
 func last[T any](list []T) *T { return &list[len(list)-1] }
 
 func add[T any](list *[]T, entry T) *T {

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // find returns the ACLs that match a DescribeACLs filter, sorted.
@@ -19,7 +19,7 @@ func find(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) 
 	if err != nil {
 		return nil, err
 	}
-	if err := refused(answer.ErrorCode, answer.ErrorMessage); err != nil {
+	if err := ops.ErrorOf(answer.ErrorCode, answer.ErrorMessage); err != nil {
 		return nil, err
 	}
 	return rulesOf(answer), nil
@@ -52,21 +52,6 @@ func rulesOf(answer *kmsg.DescribeACLsResponse) []Rule {
 	return sorted(rules)
 }
 
-func refused(code int16, sentence *string) error {
-	if sentence == nil {
-		sentence = new(string)
-	}
-	return ops.Refused(kerr.ErrorForCode(code), *sentence)
-}
-
-// anyRule is the filter that picks all rules.
-func anyRule() *kmsg.DescribeACLsRequest {
-	filter := kmsg.NewPtrDescribeACLsRequest()
-	filter.ResourceType, filter.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
-	filter.Operation, filter.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	return filter
-}
-
 // ListACLs prints rules.
 type ListACLs struct {
 	Who     string // A user, Group:NAME for a role, or * for everybody.
@@ -76,7 +61,7 @@ type ListACLs struct {
 
 // Result returns the rules, sorted.
 func (l *ListACLs) Result(s *ops.Session) ([]Rule, error) {
-	filter := anyRule()
+	filter := requests.AllACLs()
 	name, err := resourceOrSubject(l.On, l.Subject)
 	if err != nil {
 		return nil, err
@@ -161,7 +146,7 @@ func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType, yes boo
 		return err
 	}
 	if err := joinResults(rules, len(answer.Results), func(i int) error {
-		return refused(answer.Results[i].ErrorCode, answer.Results[i].ErrorMessage)
+		return ops.ErrorOf(answer.Results[i].ErrorCode, answer.Results[i].ErrorMessage)
 	}); err != nil {
 		return err
 	}

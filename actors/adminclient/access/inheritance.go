@@ -4,6 +4,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // holdings are the roles and ACLs that name a user, whether or not the user has a password.
@@ -24,7 +25,7 @@ func holdingsOf(s *ops.Session, user string) (found holdings) {
 			found.roles = append(found.roles, quoted(member.Group))
 		}
 	}
-	if rules, err := findOf(s, client, anyRule(), userPrefix+user); err == nil {
+	if rules, err := findOf(s, client, requests.AllACLs(), userPrefix+user); err == nil {
 		found.acls = len(rules)
 	}
 	return found

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // RemoveACLs removes rules. Its arguments are those of Allow, and all but the user may be missing.
@@ -36,7 +37,7 @@ func (r *RemoveACLs) Run(s *ops.Session) error {
 		return err
 	}
 	principal := principalOf(r.Who)
-	rules, err := findOf(s, client, anyRule(), r.Who)
+	rules, err := findOf(s, client, requests.AllACLs(), r.Who)
 	if err != nil {
 		return err
 	}
@@ -107,11 +108,11 @@ func remove(s *ops.Session, client *kgo.Client, rules []Rule) error {
 	}
 	return joinResults(rules, len(answer.Results), func(i int) error {
 		result := answer.Results[i]
-		if err := refused(result.ErrorCode, result.ErrorMessage); err != nil {
+		if err := ops.ErrorOf(result.ErrorCode, result.ErrorMessage); err != nil {
 			return err
 		}
 		for _, gone := range result.MatchingACLs {
-			if err := refused(gone.ErrorCode, gone.ErrorMessage); err != nil {
+			if err := ops.ErrorOf(gone.ErrorCode, gone.ErrorMessage); err != nil {
 				return err
 			}
 		}

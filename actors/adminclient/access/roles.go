@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -71,7 +72,7 @@ func checkNotRole(s *ops.Session, client *kgo.Client, name string) error {
 	}
 	role := acl.GroupPrefix + name
 	if len(members) == 0 { // A group from OAuth tokens shows only in ACLs.
-		if rules, err := findOf(s, client, anyRule(), role); err != nil || len(rules) == 0 {
+		if rules, err := findOf(s, client, requests.AllACLs(), role); err != nil || len(rules) == 0 {
 			return nil
 		}
 	} else if _, err := usersNamed(s, kadm.NewClient(client), []string{name}); err != nil {

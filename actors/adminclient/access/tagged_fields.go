@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 var errNoRoles = errors.New("the broker knows neither roles nor acl explain: " +
@@ -19,14 +20,14 @@ var errNoRoles = errors.New("the broker knows neither roles nor acl explain: " +
 // describeTagged sends a DescribeACLs request with a tag, and decodes the same tag of the response into
 // result. It returns the ACLs of the response.
 func describeTagged(s *ops.Session, client *kgo.Client, tag acl.Tag, value, result any) ([]Rule, error) {
-	request := anyRule()
+	request := requests.AllACLs()
 	request.Principal = new(userPrefix) // A broker that ignores the tag has no ACLs of this principal to list.
 	tag.Set(&request.UnknownTags, value)
 	answer, err := request.RequestWith(s.Context, client)
 	if err != nil {
 		return nil, err
 	}
-	err = refused(answer.ErrorCode, answer.ErrorMessage)
+	err = ops.ErrorOf(answer.ErrorCode, answer.ErrorMessage)
 	if tag == acl.ExplainTag && errors.Is(err, kerr.SecurityDisabled) {
 		return nil, errors.Join(errNoRoles, err)
 	}
@@ -48,5 +49,5 @@ func alterMembers(s *ops.Session, client *kgo.Client, change acl.MemberChange) e
 	if len(answer.Results) == 0 {
 		return errNoRoles
 	}
-	return refused(answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage)
+	return ops.ErrorOf(answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage)
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -112,7 +111,7 @@ func (c *Configure) alter(s *ops.Session, client *kgo.Client, configs []groupCon
 	if len(response.Resources) != 1 {
 		return errNoConfigs
 	}
-	if err := refusal(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage); err != nil {
+	if err := ops.ErrorOf(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage); err != nil {
 		return err
 	}
 	for _, config := range configs {
@@ -139,13 +138,5 @@ func (c *Configure) describe(s *ops.Session, client *kgo.Client) ([]groupConfig,
 		configs = append(configs, groupConfig{config.Name, config.Value, config.Source == groupConfigSource})
 	}
 	slices.SortFunc(configs, func(a, b groupConfig) int { return strings.Compare(a.Key, b.Key) })
-	return configs, refusal(resource.ErrorCode, resource.ErrorMessage)
-}
-
-// refusal returns the error of a resource in a response, or nil.
-func refusal(code int16, message *string) error {
-	if message == nil {
-		message = new("")
-	}
-	return ops.Refused(kerr.ErrorForCode(code), *message)
+	return configs, ops.ErrorOf(resource.ErrorCode, resource.ErrorMessage)
 }

@@ -29,3 +29,11 @@ func Refused(code error, sentence string) error {
 	}
 	return &refusedError{code, text}
 }
+
+// ErrorOf is Refused for the error code and the nullable error message of a raw response.
+func ErrorOf(code int16, message *string) error {
+	if message == nil {
+		return kerr.ErrorForCode(code)
+	}
+	return Refused(kerr.ErrorForCode(code), *message)
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 // aclsPerRequest bounds the ACLs that one request creates or deletes.
@@ -27,7 +28,7 @@ func describeACLs(all []rules.ACL) []string {
 
 // permissions returns all ACLs of the cluster, or kerr.SecurityDisabled if it has no authorizer.
 func (c *cluster) permissions(ctx context.Context) ([]rules.ACL, error) {
-	answer, err := rules.AllACLs().RequestWith(ctx, c.client)
+	answer, err := requests.AllACLs().RequestWith(ctx, c.client)
 	if err == nil {
 		err = kerr.ErrorForCode(answer.ErrorCode)
 	}
@@ -81,12 +82,9 @@ func (c *cluster) revoke(ctx context.Context, all []rules.ACL) error {
 }
 
 func (c *cluster) aclError(one rules.ACL, code int16, message *string) error {
-	err := kerr.ErrorForCode(code)
+	err := ops.ErrorOf(code, message)
 	if err == nil {
 		return nil
-	}
-	if message != nil {
-		err = ops.Refused(err, *message)
 	}
 	return fmt.Errorf("%s, ACL %q: %w", c.role, one, err)
 }

@@ -177,10 +177,8 @@ func (c *cluster) writeAtLeader(ctx context.Context, at topicPartition, batches 
 			switch {
 			case errors.Is(err, kerr.OffsetOutOfRange):
 				return errMisplaced
-			case err != nil && answer.ErrorMessage != nil:
-				return ops.Refused(err, *answer.ErrorMessage)
 			case err != nil:
-				return err
+				return ops.ErrorOf(answer.ErrorCode, answer.ErrorMessage)
 			case answer.BaseOffset != int64(offset):
 				return fmt.Errorf("offset %d instead of %d: %w", answer.BaseOffset, offset, errMisplaced)
 			}

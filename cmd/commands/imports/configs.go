@@ -54,10 +54,7 @@ func (c *cluster) configs(ctx context.Context, names []string) map[string]topicC
 		return found
 	}
 	for _, topic := range response.Resources {
-		err := kerr.ErrorForCode(topic.ErrorCode)
-		if topic.ErrorMessage != nil {
-			err = ops.Refused(err, *topic.ErrorMessage)
-		}
+		err := ops.ErrorOf(topic.ErrorCode, topic.ErrorMessage)
 		found[topic.ResourceName] = topicConfigs{rules.ConfigsOf(topic.Configs), err}
 	}
 	return found

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/internal/requests"
@@ -93,9 +94,9 @@ func (n *Node) measureAt(ctx context.Context, leader int32, batch []*extent) {
 		case err != nil:
 			one.err = err
 		case starts[i].ErrorCode != 0:
-			one.err = errorOf(starts[i].ErrorCode)
+			one.err = kafkaclient.ErrorOf(starts[i].ErrorCode, nil)
 		case ends[i].ErrorCode != 0:
-			one.err = errorOf(ends[i].ErrorCode)
+			one.err = kafkaclient.ErrorOf(ends[i].ErrorCode, nil)
 		case starts[i].Offset < 0 || ends[i].Offset < starts[i].Offset: // another topic has taken the name
 			one.err = errNotAnswered
 		default:

@@ -20,7 +20,6 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/backoff"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -107,14 +106,6 @@ func ask[T kmsg.Response](ctx context.Context, n *Node, broker int32, r kmsg.Req
 // leader returns the node that leads a partition, below 0 if none is known.
 func (n *Node) leader(topic *image.Topic, index int32) int32 {
 	return n.Env.Leadership(topic.Partitions[index].Group, n.Env.Replicas.LookupID(topic.ID, index)).Node
-}
-
-// errorOf returns the error of a code in an answer, nil for none.
-func errorOf(code int16) error {
-	if code == 0 {
-		return nil
-	}
-	return &protocol.Error{Code: protocol.Code(code)}
 }
 
 // each calls a function for the numbers from 0 to count, maxParallel at a time, and ends at the first error.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/internal/capacity"
@@ -147,7 +148,7 @@ func (n *Node) findCoordinator(ctx context.Context, group string) (int32, error)
 	if err != nil {
 		return 0, err
 	}
-	return response.NodeID, errorOf(response.ErrorCode)
+	return response.NodeID, kafkaclient.ErrorOf(response.ErrorCode, nil)
 }
 
 // commitOffsets names no leader epochs: those of the old cluster mean nothing here.
@@ -165,7 +166,7 @@ func (n *Node) commitOffsets(
 	}
 	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
-			err = cmp.Or(err, errorOf(p.ErrorCode))
+			err = cmp.Or(err, kafkaclient.ErrorOf(p.ErrorCode, nil))
 		}
 	}
 	return err
@@ -180,10 +181,10 @@ func (n *Node) alterShares(ctx context.Context, coordinator int32, group string,
 	if err != nil {
 		return err
 	}
-	err = errorOf(response.ErrorCode)
+	err = kafkaclient.ErrorOf(response.ErrorCode, nil)
 	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
-			err = cmp.Or(err, errorOf(p.ErrorCode))
+			err = cmp.Or(err, kafkaclient.ErrorOf(p.ErrorCode, nil))
 		}
 	}
 	return err

@@ -22,14 +22,6 @@ type ACL struct {
 	Effect    kmsg.ACLPermissionType
 }
 
-// AllACLs returns the request for all ACLs of a cluster.
-func AllACLs() *kmsg.DescribeACLsRequest {
-	request := kmsg.NewPtrDescribeACLsRequest()
-	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
-	request.Operation, request.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	return request
-}
-
 // ACLsOf returns the ACLs of a response.
 func ACLsOf(response *kmsg.DescribeACLsResponse) (all []ACL) {
 	for _, resource := range response.Resources {

@@ -8,12 +8,13 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/internal/admintag"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
 // ACLs asks for all ACLs of the source. The error has SECURITY_DISABLED if it has no authorizer.
 func (s Source) ACLs(c *kit.Context, then func(*kit.Context, []rules.ACL, error)) {
-	call := kafkaclient.Call{Request: rules.AllACLs()}
+	call := kafkaclient.Call{Request: requests.AllACLs()}
 	Send(c, s, call, func(c *kit.Context, response *kmsg.DescribeACLsResponse, err error) {
 		if err == nil {
 			err = kafkaclient.ErrorOf(response.ErrorCode, nil)
