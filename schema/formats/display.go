@@ -14,7 +14,7 @@ import (
 // unless they are not plain JSON or the indentation would be many times larger than the text.
 func Pretty(schemaType schema.Type, text string) string {
 	text = strings.TrimSpace(strings.ReplaceAll(strings.TrimPrefix(text, byteOrderMark), "\r\n", "\n"))
-	if schemaType == schema.Protobuf || indentationBytes(text) > 1<<20+8*int64(len(text)) {
+	if schemaType == schema.Protobuf || !IndentationFits(text, 1<<20+8*int64(len(text))) {
 		return text + "\n"
 	}
 	var indented bytes.Buffer
@@ -24,10 +24,10 @@ func Pretty(schemaType schema.Type, text string) string {
 	return indented.String() + "\n"
 }
 
-// indentationBytes estimates how many spaces indentation adds to a JSON text.
-func indentationBytes(text string) (total int64) {
-	depth, inString := int64(0), false
-	for i := 0; i < len(text); i++ {
+// IndentationFits reports whether indenting a JSON text adds at most about limit spaces.
+func IndentationFits[T string | []byte](text T, limit int64) bool {
+	total, depth, inString := int64(0), int64(0), false
+	for i := 0; i < len(text) && total <= limit; i++ {
 		switch c := text[i]; {
 		case c == '\\':
 			i++
@@ -36,14 +36,14 @@ func indentationBytes(text string) (total int64) {
 		case inString:
 		case c == '{' || c == '[':
 			depth++
-			total += 4 * depth
+			total += 4 * depth // This counts the line of the closing bracket too.
 		case c == '}' || c == ']':
 			depth--
 		case c == ',':
 			total += 2 * depth
 		}
 	}
-	return total
+	return total <= limit
 }
 
 // Diff returns the unified difference between two results of Pretty. It is empty if they are equal.

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/chronik-go/chronik/actors/console/search"
+	"github.com/chronik-go/chronik/schema/formats"
 )
 
 // recordRow is a record as a page shows it.
@@ -105,32 +106,11 @@ func indentJSON(b search.Bytes) []byte {
 		return nil
 	}
 	var indented bytes.Buffer
-	if !utf8.Valid(data) || !indentationFits(data) || json.Indent(&indented, data, "", "  ") != nil {
+	if !utf8.Valid(data) || !formats.IndentationFits(data, maxIndentation) ||
+		json.Indent(&indented, data, "", "  ") != nil {
 		return nil
 	}
 	return indented.Bytes()
-}
-
-// indentationFits reports whether indenting a JSON text adds at most maxIndentation spaces.
-func indentationFits(data []byte) bool {
-	depth, spaces, quoted := 0, 0, false
-	for i := 0; i < len(data) && spaces <= maxIndentation; i++ {
-		switch c := data[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case c == '{', c == '[':
-			depth++
-			spaces += 4 * depth // This counts the line of the closing bracket too.
-		case c == '}', c == ']':
-			depth--
-		case c == ',':
-			spaces += 2 * depth
-		}
-	}
-	return spaces <= maxIndentation
 }
 
 // shape tells text from bytes. Text has no NUL, and is UTF-8 to its end, or to where it was cut.
