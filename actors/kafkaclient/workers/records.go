@@ -1,11 +1,9 @@
 package workers
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -94,7 +92,7 @@ func decodeBatch(one batch.Batch, records []*acquired) error {
 				left = left[1:]
 			}
 			if len(left) > 0 && left[0].offset == int64(r.Offset) {
-				left[0].job.Record, left[0].size, left[0].ack = copyOf(r), r.MaxSize(), renew
+				left[0].job.Record, left[0].size, left[0].ack = pull.CopyRecord(r), r.MaxSize(), renew
 			}
 		})
 		if err != nil {
@@ -107,16 +105,4 @@ func decodeBatch(one batch.Batch, records []*acquired) error {
 		}
 	}
 	return nil
-}
-
-// copyOf copies a record out of its batch, so that a long job does not keep a whole response in memory.
-func copyOf(r *batch.Record) pull.Record {
-	record := pull.Record{
-		Offset: int64(r.Offset), Timestamp: time.UnixMilli(r.Timestamp),
-		Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value),
-	}
-	for _, header := range r.Headers {
-		record.Headers = append(record.Headers, pull.Header{Key: header.Key, Value: bytes.Clone(header.Value)})
-	}
-	return record
 }

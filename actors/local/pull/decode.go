@@ -104,13 +104,18 @@ func (r *reading) take(from batch.Record) bool {
 	if int64(from.Offset) < r.query.Offset {
 		return true
 	}
-	one := Record{
-		Offset: int64(from.Offset), Timestamp: time.UnixMilli(from.Timestamp),
-		Key: bytes.Clone(from.Key), Value: bytes.Clone(from.Value),
-	}
-	for _, h := range from.Headers {
-		one.Headers = append(one.Headers, Header{Key: h.Key, Value: bytes.Clone(h.Value)})
-	}
-	r.got.Records = append(r.got.Records, one)
+	r.got.Records = append(r.got.Records, CopyRecord(&from))
 	return true
+}
+
+// CopyRecord copies a record out of its batch, so that the record does not keep the whole batch in memory.
+func CopyRecord(r *batch.Record) Record {
+	record := Record{
+		Offset: int64(r.Offset), Timestamp: time.UnixMilli(r.Timestamp),
+		Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value),
+	}
+	for _, header := range r.Headers {
+		record.Headers = append(record.Headers, Header{Key: header.Key, Value: bytes.Clone(header.Value)})
+	}
+	return record
 }

@@ -53,12 +53,6 @@ type scope struct {
 	entries []entry // without a session
 }
 
-// count returns how many partitions there are.
-func (s *scope) count() int {
-	all, _ := s.counts()
-	return all
-}
-
 // counts also returns how many of them are active.
 func (s *scope) counts() (all, active int) {
 	if s.session != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/watchlist"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -199,7 +200,7 @@ func (s *sessions) incremental(r *kmsg.FetchRequest, id, epoch int32) (scope, pr
 	if !s.shared.resize(found, len(found.byKey), now) { // it cannot go on, and the client makes a new one
 		return scope{}, protocol.FetchSessionIDNotFound
 	}
-	found.epoch = nextEpoch(epoch)
+	found.epoch = request.NextSessionEpoch(epoch)
 	return scope{session: found, epoch: found.epoch}, protocol.None
 }
 
@@ -229,14 +230,6 @@ func (s *sessions) leave() {
 		s.shared.leave(id, s)
 	}
 	s.held = nil
-}
-
-// nextEpoch counts from 1 up and starts again at 1: 0 and -1 have a meaning of their own.
-func nextEpoch(epoch int32) int32 {
-	if epoch == 1<<31-1 {
-		return 1
-	}
-	return epoch + 1
 }
 
 // changed returns the items for the response, and remembers their values: all of them after a full fetch,

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
@@ -255,7 +256,7 @@ func TestWaitingRequestsCountWhatTheyTake(t *testing.T) {
 }
 
 func TestSessionEpochWrapsToOne(t *testing.T) {
-	if got := nextEpoch(math.MaxInt32); got != 1 {
+	if got := request.NextSessionEpoch(math.MaxInt32); got != 1 {
 		t.Fatalf("got %d", got)
 	}
 }
@@ -426,4 +427,10 @@ func TestAnAbandonedSessionLeavesTheAccount(t *testing.T) {
 	if DropAbandoned(shared, now.Add(2*evictAfter)); shared.Partitions() != 1 || shared.disconnected != 0 {
 		t.Errorf("%d partitions and %d disconnected sessions are left", shared.Partitions(), shared.disconnected)
 	}
+}
+
+// count returns how many partitions there are.
+func (s *scope) count() int {
+	all, _ := s.counts()
+	return all
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
@@ -109,14 +110,6 @@ func (s *session) update(r *kmsg.ShareFetchRequest, assignToken func(*sessionPar
 	}
 }
 
-// nextEpoch counts from 1 up and starts again at 1.
-func nextEpoch(epoch int32) int32 {
-	if epoch == 1<<31-1 {
-		return 1
-	}
-	return epoch + 1
-}
-
 // find returns the session of a member, nil if there is none.
 func (a *Actor) find(group, member string) *session {
 	for _, one := range a.sessions {
@@ -155,7 +148,7 @@ func (a *Actor) resolveSession(group, member string, epoch int32, fetches bool) 
 	case epoch != known.epoch:
 		return nil, protocol.InvalidShareSessionEpoch
 	}
-	known.epoch = nextEpoch(epoch)
+	known.epoch = request.NextSessionEpoch(epoch)
 	return known, protocol.None
 }
 
