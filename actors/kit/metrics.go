@@ -36,11 +36,12 @@ type kind struct {
 
 func newMetrics(registerer prometheus.Registerer) *metrics {
 	counter := func(name, help string) *prometheus.CounterVec {
-		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{"kind"})
+		options := prometheus.CounterOpts{Name: name, Help: help}
+		return Registered(registerer, prometheus.NewCounterVec(options, []string{"kind"}))
 	}
-	m := &metrics{
-		live: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "chronik_actors", Help: "Actors that are alive, by kind."}, []string{"kind"}),
+	return &metrics{
+		live: Registered(registerer, prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "chronik_actors", Help: "Actors that are alive, by kind."}, []string{"kind"})),
 		failures: counter("chronik_actor_failures_total", "Actors that panicked, by kind."),
 		refused: counter("chronik_actor_refused_total",
 			"Requests that were refused because their actor was gone, by kind."),
@@ -52,13 +53,6 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 			"Actors that made no progress for limits.hang_time, by kind."),
 		kinds: make(map[string]*kind),
 	}
-	m.live = Registered(registerer, m.live)
-	m.failures = Registered(registerer, m.failures)
-	m.refused = Registered(registerer, m.refused)
-	m.deadLetters = Registered(registerer, m.deadLetters)
-	m.slow = Registered(registerer, m.slow)
-	m.hangs = Registered(registerer, m.hangs)
-	return m
 }
 
 // Registered registers collector and returns it. If an equal collector is already registered, it returns that

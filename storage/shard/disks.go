@@ -83,11 +83,6 @@ func (s *Set) Low() bool {
 	})
 }
 
-// AnyLow reports whether a working shard refuses new records.
-func (s *Set) AnyLow() bool {
-	return slices.ContainsFunc(s.Working(), func(shard *Shard) bool { return shard.Space.Low() })
-}
-
 // Describe returns the path of the data directory and its space now. It asks the file system.
 func (s *Set) Describe() (path string, space vfs.Space, err error) { return s.Home().Space.Describe() }
 

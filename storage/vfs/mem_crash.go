@@ -31,16 +31,7 @@ func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 }
 
 // DurableClone returns what a machine would certainly find after a crash: only the synced data.
-func (m *Mem) DurableClone() *Mem {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	c := crash{survives: map[*nameChange]bool{}, copies: map[*memNode]*memNode{}}
-	clone := NewMem()
-	clone.capacity, clone.copies = m.capacity, m.copies
-	clone.root = c.node(m.root)
-	clone.used = usedBy(clone.root)
-	return clone
-}
+func (m *Mem) DurableClone() *Mem { return m.CrashClone(nil) }
 
 // FlipBit inverts one bit of the byte at offset in the named file, to simulate silent corruption. No
 // operation reports an error for it.
