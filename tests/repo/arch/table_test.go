@@ -51,7 +51,7 @@ type reservation struct {
 	why string
 }
 
-// Limits of files and functions in lines, and of lines in characters. Tests and generated files have none:
+// Limits of files and functions in lines, of lines in characters, and of types. Tests and generated files have none:
 // their tables are better wide than broken.
 const (
 	maxFileLines     = 600
@@ -60,6 +60,27 @@ const (
 	maxFunctionLines = 70
 	maxLineLength    = 110
 )
+
+// largeTypes are the types above maxMethods or maxFields, each with the reason why it is not split.
+var largeTypes = map[string]string{
+	"actors/metadata/image.Image":               "programs use its methods, and it is one immutable value",
+	"actors/partition.Replica":                  "programs use its fields and methods",
+	"actors/config.Config":                      "programs use its fields, which are the keys of the file",
+	"actors/request.Env":                        "programs use its fields",
+	"storage/partitionlog.Compaction":           "programs can name it; its fields are the state of one pass",
+	"storage/partitionlog.files":                "its parts would need a pointer back to it for their I/O",
+	"actors/ops/admin.Status":                   "its fields are the keys of a JSON document",
+	"actors/ops/admin.Options":                  "its fields are independent sources of the routes",
+	"cmd/chronik-server.commandLine":            "its fields are the commands",
+	"cmd/commands/chaos.Command":                "its fields are the flags",
+	"actors/console/pages.pageRequest":          "its methods are independent pages, which share no state",
+	"actors/broker/internal/report.Reporter":    "its methods are independent sections of the status",
+	"actors/ops/backup/jobs.restore":            "its methods are the steps of one job, on few fields",
+	"actors/coordinator/groups/consumer.Group":  "its methods are one protocol, on few fields",
+	"actors/coordinator/groups/groupactor.core": "its methods pass the requests of four protocols on, with few fields",
+	"actors/kit.cell":                           "one exists for each actor, and its fields are ordered for the message path",
+	"storage/sorter.sorter":                     "its pass, its sweep and its policy all work on the same list of files",
+}
 
 // ioFiles are the files of actor packages whose code runs on I/O goroutines, outside any actor. Only these
 // files may block, and a go statement may start only the functions that they declare.

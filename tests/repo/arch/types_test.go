@@ -14,6 +14,8 @@ type typeSize struct {
 	files                     map[string]bool // those with its declaration or one of its methods
 }
 
+func (s *typeSize) isLarge() bool { return s.fields > maxFields || s.methods > maxMethods }
+
 // TestTypesAreSmall prints the sizes of the largest types with -v. The limit on the size of a file does not
 // bound them, since methods may stand in any file of a package.
 func TestTypesAreSmall(t *testing.T) {
@@ -26,6 +28,15 @@ func TestTypesAreSmall(t *testing.T) {
 		if size.methods > maxMethods*3/4 || size.fields > maxFields*3/4 {
 			t.Logf("%-58s %3d fields %2d booleans %3d methods %2d files", name, size.fields, size.booleans,
 				size.methods, len(size.files))
+		}
+		if size.isLarge() && largeTypes[name] == "" && !isHelper(name) {
+			t.Errorf("%s has %d fields and %d methods, more than %d or %d: split it by what its parts own", name,
+				size.fields, size.methods, maxFields, maxMethods)
+		}
+	}
+	for name := range largeTypes {
+		if sizes[name] == nil || !sizes[name].isLarge() {
+			t.Errorf("%s is no large type: remove it from largeTypes in table_test.go", name)
 		}
 	}
 }
