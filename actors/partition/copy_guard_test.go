@@ -78,6 +78,7 @@ func TestASealedPartitionForksAlthoughItHasMissedTheTimeOfFollowing(t *testing.T
 		{"failover", image.Copy{Phase: image.Promoted, Cluster: "other"}, false, true},
 		{"failover after a truncation", image.Copy{Phase: image.Promoted, Cluster: "other"}, true, true},
 		{"removal after a truncation", image.Copy{}, true, true},
+		{"new seal after a truncation", image.Copy{Phase: image.Sealed}, true, true},
 		{"seal that is lifted", image.Copy{}, false, false},
 	} {
 		b := newBench(t)
@@ -94,9 +95,24 @@ func TestASealedPartitionForksAlthoughItHasMissedTheTimeOfFollowing(t *testing.T
 		got := DescribeCopy(b.replica)
 		hasForked := got.State.Fork.Offset == 3 && got.State.Fork.Stable == 2 &&
 			got.State.Cluster == test.target.Cluster
-		if hasForked != test.forks || got.Open == test.forks || got.State.Phase != image.Writable {
+		if hasForked != test.forks || got.Open == test.forks ||
+			(got.State.Phase == image.Sealed) != test.target.Is(image.Sealed) {
 			t.Errorf("%s: got %+v with %+v; want a new fork that aborts the transaction: %v", test.name, got,
 				got.State.Fork, test.forks)
 		}
+	}
+}
+
+func TestAPartitionKeepsItsSourceIfItsMirrorIsRemovedDuringADiscard(t *testing.T) {
+	b := newBench(t)
+	b.follow()
+	b.failOver()
+	b.do(ApproachCopy{Target: image.Copy{Phase: image.Following, Since: 6, Frozen: true, Discards: true}})
+	SetTruncation(b.replica, image.Partition{Truncation: &image.Truncation{Since: 6, End: 2}})
+	for target := (image.Copy{Since: 9}); !CopyStateOf(b.replica).Reached(&target); {
+		b.do(ApproachCopy{Target: target})
+	}
+	if got := CopyStateOf(b.replica); got.Cluster != "source" || got.Fork.Offset != 2 || got.Last.Next != 2 {
+		t.Errorf("got %+v with %+v, want the fork from the source at offset 2", got, got.Fork)
 	}
 }

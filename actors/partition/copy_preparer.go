@@ -86,7 +86,8 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 	if p.hasMissedFollowing(&r.Target) {
 		p.becomeFollowing(&state, &r)
 	}
-	switch state.Frozen = r.Target.Frozen; {
+	state.Frozen, state.Discards = r.Target.Frozen, r.Target.Frozen && r.Target.Discards
+	switch {
 	case state.Frozen && state.follows():
 	case state.Frozen:
 		state.Phase = image.Sealed
@@ -112,17 +113,17 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 // hasMissedFollowing reports whether the topic has followed a mirror and has stopped again, while the
 // partition stayed sealed because it had no leader. The partition must fork all the same: a truncation may
 // have taken it back behind its last fork, and into transactions that nobody else will end. A removed mirror
-// leaves no trace in the topic, so then only the truncation tells.
+// or a new seal leaves no trace of that in the topic, so then only the truncation tells.
 func (p *Preparer) hasMissedFollowing(target *image.Copy) bool {
 	order := p.replica.truncation.order
 	isTruncated := p.copy.Frozen && order != nil && order.Since == p.copy.Since
-	return p.copy.Phase == image.Sealed && !target.Frozen &&
-		(target.Is(image.Promoted) || target.Is(image.Writable) && isTruncated)
+	return p.copy.Phase == image.Sealed && !target.Frozen && !target.Follows() &&
+		(target.Is(image.Promoted) || isTruncated)
 }
 
 func (p *Preparer) becomeFollowing(state *CopyState, r *ApproachCopy) {
 	switch {
-	case r.Target.Discards && p.copy.Frozen: // It checks its source as after a pause.
+	case p.copy.Discards: // It checks its source as after a pause.
 		if state.Fork != nil {
 			state.CurrentAt, state.Fork = state.Fork.CurrentAt, nil
 		}

@@ -33,7 +33,8 @@ type CopyState struct {
 	BaseTerm uint64 `json:"base_term,omitempty"`
 	Attempt  uint64 `json:"attempt,omitempty"` // of the promotion that has sealed the partition
 	Failure  string `json:"failure,omitempty"`
-	Frozen   bool   `json:"frozen,omitempty"` // see truncation.go
+	Frozen   bool   `json:"frozen,omitempty"`   // see truncation.go
+	Discards bool   `json:"discards,omitempty"` // It is frozen in order to discard a drill.
 
 	// Cluster and Source are the ids of the cluster and the topic that the partition follows or has followed.
 	Cluster string          `json:"cluster,omitempty"`
