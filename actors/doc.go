@@ -21,7 +21,7 @@
 //   - registry: the schema registry, and the validation of records against it
 //   - login, quota, audit: SASL authentication and TLS certificates, client quotas, and the audit log
 //   - partition: the replicated state machine of one partition and its waiting fetches; the replicas of this
-//     node, retention and unclean recovery (replicamanager); log compaction (cleaner); the repair of damaged
+//     node, their moves, retention and recovery (replicamanager); compaction (cleaner); the repair of damaged
 //     batches from other replicas (refetch); and tiered storage (tier, remotefetch, KIP-405)
 //   - metadata: the controller, the metadata image, the bootstrap of a cluster, and Kafka requests from one
 //     broker to another (interbroker)
@@ -29,7 +29,7 @@
 //   - events: the kinds of events and problems, and their recorder
 //   - kit, memnet: the actor runtime, and an in-memory network
 //
-// Replication, including the ISR and snapshot transfer, is in the top-level directory raftactor. The
+// Replication is in the top-level directory raftactor; raftactor/group has elections and the ISR. The
 // write-ahead log (WAL) and the segments are in storage.
 //
 // # Supervision tree

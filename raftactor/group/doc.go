@@ -94,6 +94,7 @@
 //	isr.go, min_isr.go              isr: its shrinking and expansion; min.insync.replicas
 //	offline_replicas.go             replicas that have failed on a node that is still up
 //	membership.go                   reconfiguration: how changes are proposed and made durable
+//	membership_actor.go             what the Actor does for a change of the membership
 //	membership_step.go              the steps from the current membership to the target
 //	membership_voter_change.go      when the voters may change without risk to the quorum
 //	membership_removal.go           no vote for a replica that a log entry removes

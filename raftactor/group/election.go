@@ -18,7 +18,7 @@ import (
 //     new as its own (Raft paper, section 5.4.1). A salvaged voter demands more; see abstention.go.
 //  4. With a quorum of PreVotes, raft raises the term and requests votes. Each voter has one vote in a term,
 //     which leaves it only when the WAL has it (storageAppend, deliver). So a term has at most one leader.
-//  5. With a quorum of votes the replica leads (noteRole), and raft appends an empty entry. Once that is
+//  5. With a quorum of votes the replica leads (Core.noteRole), and raft appends an empty entry. Once that is
 //     applied, so is all that earlier leaders have committed. The applier returns the Preparer (Applied), and
 //     the leader announces that it is ready for proposals.
 //

@@ -100,7 +100,7 @@
 //
 // # Unclean recovery
 //
-// The last row is a forced reconfiguration, for a partition that has permanently lost its quorum. A node
+// A partition that has permanently lost its quorum gets a new group by a forced reconfiguration. A node
 // collects the states of the reachable replicas, chooses the most up-to-date ones as seeds (the initial
 // voters, which keep their logs), and asks the controller for a new Raft group. That is automatic if no
 // acknowledged record can be lost. Otherwise it takes a ForceRemove, which "chronik-server cluster
