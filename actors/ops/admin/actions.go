@@ -274,16 +274,14 @@ func (m AddReplicas) Action() Action {
 }
 
 // addToTopics refuses a request without topics, which would mean all of them.
-func addToTopics(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var request AddReplicas
-		switch {
-		case !read(w, r, &request):
-		case len(request.Topics) == 0:
-			writeJSON(w, http.StatusBadRequest, Changed{Message: "topics: names no topic"})
-		default:
-			o.answer(w, r, request)
-		}
+func addToTopics(o *Options, w http.ResponseWriter, r *http.Request) {
+	var request AddReplicas
+	switch {
+	case !read(w, r, &request):
+	case len(request.Topics) == 0:
+		writeJSON(w, http.StatusBadRequest, Changed{Message: "topics: names no topic"})
+	default:
+		o.answer(w, r, request)
 	}
 }
 

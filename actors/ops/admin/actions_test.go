@@ -51,7 +51,7 @@ func TestEveryActionIsProtectedAndHasAnExample(t *testing.T) {
 		if route.Permission != (Permission{acl.Alter, Protected}) {
 			t.Errorf("%s has the permission %+v", path, route.Permission)
 		}
-		if w := post(newHandler(o), path, "{}"); w.Code != http.StatusUnauthorized {
+		if w := post(Routes(o), path, "{}"); w.Code != http.StatusUnauthorized {
 			t.Errorf("%s without the key: %d %s", path, w.Code, w.Body)
 		}
 		if !slices.ContainsFunc(actionExamples, func(e actionExample) bool { return e.change.Action().Path == path }) {
@@ -73,7 +73,7 @@ func TestEveryActionIsSubmittedAndAudited(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := post(newHandler(o), example.change.Action().Path, string(body))
+		w := post(Routes(o), example.change.Action().Path, string(body))
 		if w.Code != http.StatusOK || example.change.Action().done == "" {
 			t.Errorf("%T %s: %d %s", example.change, body, w.Code, w.Body)
 		}
@@ -87,7 +87,7 @@ func TestAnEmptyListOfTopicsDoesNotMeanAllTopics(t *testing.T) {
 	o := options()
 	o.Change = func(_ context.Context, change Change) error { t.Errorf("got %+v", change); return nil }
 	for _, body := range []string{`{}`, `{"topics": []}`, `{"topics": null}`} {
-		if w := post(newHandler(o), "/admin/add-replicas", body); w.Code != http.StatusBadRequest {
+		if w := post(Routes(o), "/admin/add-replicas", body); w.Code != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
 	}

@@ -105,7 +105,7 @@ type server struct {
 func newServer(options Options) *server {
 	s := &server{
 		options: options,
-		handler: newHandler(options),
+		handler: Routes(options),
 		queued:  make(chan struct{}, maxQueuedRelays), relaying: make(chan struct{}, maxRunningRelays),
 	}
 	s.listener = NewListener(ListenerOptions{

@@ -54,7 +54,7 @@ func call(h http.Handler, method, path, remote, key string) *httptest.ResponseRe
 }
 
 func TestWhatIsServed(t *testing.T) {
-	h := newHandler(options())
+	h := Routes(options())
 	for path, want := range map[string]string{
 		"/": "/metrics", "/metrics": "chronik_things_total 3", "/healthz": "ok", "/readyz": "ready",
 		"/admin/health": `"status": "healthy"`, "/admin/status": `"cluster_id": "cluster"`,
@@ -80,7 +80,7 @@ func TestWhatIsServed(t *testing.T) {
 func TestANodeThatIsNotReadySaysWhy(t *testing.T) {
 	o := options()
 	o.Ready = func() error { return errors.New("replaying the log") }
-	h := newHandler(o)
+	h := Routes(o)
 	for _, path := range []string{"/readyz", "/admin/health"} {
 		if w := call(h, "GET", path, "10.0.0.1:5", ""); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "replaying the log") {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
@@ -113,7 +113,7 @@ func TestAFullDiskKeepsNoConsumersOut(t *testing.T) {
 	} {
 		o := options()
 		o.Ready = func() error { return test.ready }
-		w := call(newHandler(o), "GET", "/readyz"+test.query, "10.0.0.1:5", "")
+		w := call(Routes(o), "GET", "/readyz"+test.query, "10.0.0.1:5", "")
 		if w.Code != test.want || !strings.Contains(w.Body.String(), test.says) {
 			t.Errorf("%v%s: got %d %s, want %d and %q", test.ready, test.query, w.Code, w.Body, test.want, test.says)
 		}
@@ -133,7 +133,7 @@ func TestTheNextNodeWaitsForMissedRecords(t *testing.T) {
 	asked := func(h http.Handler, query string) int {
 		return call(h, "GET", "/readyz"+query, "10.0.0.1:5", "").Code
 	}
-	h := newHandler(o)
+	h := Routes(o)
 	for _, step := range []struct {
 		name      string
 		uptime    float64
@@ -162,11 +162,11 @@ func TestProblemsReachReadyzWithoutTextAndTheStatusWithoutSecrets(t *testing.T) 
 	o := options()
 	o.Cluster = nil
 	o.Status = func() Status { return Status{Reported: Alarm{}.For("get https://hush@id.example/?key=hush: EOF")} }
-	w := call(newHandler(o), "GET", "/readyz?include=cluster", "10.0.0.1:5", "")
+	w := call(Routes(o), "GET", "/readyz?include=cluster", "10.0.0.1:5", "")
 	if w.Code != http.StatusServiceUnavailable || strings.Contains(w.Body.String(), "id.example") {
 		t.Errorf("got %d, %s", w.Code, w.Body)
 	}
-	status := call(newHandler(o), "GET", "/admin/status", "10.0.0.1:5", "").Body.String()
+	status := call(Routes(o), "GET", "/admin/status", "10.0.0.1:5", "").Body.String()
 	if strings.Contains(status, "hush") || !strings.Contains(status, "id.example") {
 		t.Errorf("got %s", status)
 	}
@@ -175,7 +175,7 @@ func TestProblemsReachReadyzWithoutTextAndTheStatusWithoutSecrets(t *testing.T) 
 func TestProfilesAreServedWhenSwitchedOn(t *testing.T) {
 	o := options()
 	o.Pprof = true
-	if w := call(newHandler(o), "GET", "/debug/pprof/goroutine?debug=1", "10.0.0.1:5", ""); w.Code != http.StatusOK {
+	if w := call(Routes(o), "GET", "/debug/pprof/goroutine?debug=1", "10.0.0.1:5", ""); w.Code != http.StatusOK {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
@@ -212,7 +212,7 @@ func TestChangesNeedTheKeyOrLoopback(t *testing.T) {
 		o := options()
 		o.APIKey = test.configured
 		for method, path := range map[string]string{"POST": "/admin/add-node", "DELETE": "/admin/faults", "GET": "/admin/log"} {
-			if w := call(newHandler(o), method, path, test.remote, test.sent); w.Code != test.want {
+			if w := call(Routes(o), method, path, test.remote, test.sent); w.Code != test.want {
 				t.Errorf("%+v %s: got %d, want %d", test, method, w.Code, test.want)
 			}
 		}

@@ -108,7 +108,7 @@ func TestOnlyTheResponseHasAShortenedListOfPartitions(t *testing.T) {
 			behind, PartitionStatus{Topic: "payments", Leader: -1, Replicas: []int32{2}})}
 	}
 	var s Status
-	if err := json.Unmarshal(call(newHandler(o), "GET", "/admin/status", "10.0.0.1:5", "").Body.Bytes(), &s); err != nil {
+	if err := json.Unmarshal(call(Routes(o), "GET", "/admin/status", "10.0.0.1:5", "").Body.Bytes(), &s); err != nil {
 		t.Fatal(err)
 	}
 	if len(s.Unsettled) != MaxUnsettled || s.Unsettled[0].Topic != "payments" || !strings.Contains(s.Problems[0], "in payments") {

@@ -61,40 +61,30 @@ type Job struct {
 
 func auditedJob(action string) AuditText { return AuditText{Action: action, BeginsJob: true} }
 
-func writeBackup(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		o.Audit(auditCaller(r), auditedJob("Backup"), o.respondWithJob(w, r, Backup{}))
-	}
+func writeBackup(o *Options, w http.ResponseWriter, r *http.Request) {
+	o.Audit(auditCaller(r), auditedJob("Backup"), o.respondWithJob(w, r, Backup{}))
 }
 
-func listBackups(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		_ = o.respondWithJob(w, r, ListBackups{}) // the response has the error
-	}
+func listBackups(o *Options, w http.ResponseWriter, r *http.Request) {
+	_ = o.respondWithJob(w, r, ListBackups{}) // the response has the error
 }
 
-func verifyBackup(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		_ = o.respondWithJob(w, r, VerifyBackup{Backup: r.URL.Query().Get("backup")}) // the response has the error
-	}
+func verifyBackup(o *Options, w http.ResponseWriter, r *http.Request) {
+	_ = o.respondWithJob(w, r, VerifyBackup{Backup: r.URL.Query().Get("backup")}) // the response has the error
 }
 
-func listOrphans(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		_ = o.respondWithJob(w, r, ListOrphans{}) // the response has the error
-	}
+func listOrphans(o *Options, w http.ResponseWriter, r *http.Request) {
+	_ = o.respondWithJob(w, r, ListOrphans{}) // the response has the error
 }
 
-func removeOrphans(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var request RemoveOrphans
-		switch {
-		case !read(w, r, &request):
-		case request.Digest == "":
-			writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
-		default:
-			o.Audit(auditCaller(r), auditedJob("RemoveOrphans"), o.respondWithJob(w, r, request))
-		}
+func removeOrphans(o *Options, w http.ResponseWriter, r *http.Request) {
+	var request RemoveOrphans
+	switch {
+	case !read(w, r, &request):
+	case request.Digest == "":
+		writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
+	default:
+		o.Audit(auditCaller(r), auditedJob("RemoveOrphans"), o.respondWithJob(w, r, request))
 	}
 }
 
@@ -113,35 +103,31 @@ func (r *Restore) validate(topics bool) string {
 	return ""
 }
 
-func restore(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var request Restore
-		if !read(w, r, &request) {
-			return
-		}
-		if problem := request.validate(strings.HasSuffix(r.Pattern, "/topics")); problem != "" {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: problem})
-			return
-		}
-		starter := &o
-		if !request.DryRun && len(request.Topics) == 0 {
-			starter = o.keepingAccess(r)
-		}
-		if err := starter.respondWithJob(w, r, request); !request.DryRun {
-			o.Audit(auditCaller(r), auditedJob("Restore"), err)
-		}
+func restore(o *Options, w http.ResponseWriter, r *http.Request) {
+	var request Restore
+	if !read(w, r, &request) {
+		return
+	}
+	if problem := request.validate(strings.HasSuffix(r.Pattern, "/topics")); problem != "" {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: problem})
+		return
+	}
+	starter := o
+	if !request.DryRun && len(request.Topics) == 0 {
+		starter = o.keepingAccess(r)
+	}
+	if err := starter.respondWithJob(w, r, request); !request.DryRun {
+		o.Audit(auditCaller(r), auditedJob("Restore"), err)
 	}
 }
 
-func describeJob(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		number, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
-		if err != nil {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: "that is not the id of a job"})
-			return
-		}
-		_ = o.respondWithJob(w, r, JobNumber(number)) // the response has the error
+func describeJob(o *Options, w http.ResponseWriter, r *http.Request) {
+	number, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
+	if err != nil {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: "that is not the id of a job"})
+		return
 	}
+	_ = o.respondWithJob(w, r, JobNumber(number)) // the response has the error
 }
 
 // respondWithJob passes a request to Options.Job, writes the job's state as the response, and returns the

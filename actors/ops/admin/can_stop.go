@@ -26,27 +26,25 @@ const (
 	stopAnswerTime = time.Second
 )
 
-func canStop(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		wait, waitErr := optionalDuration(r.URL.Query(), "wait")
-		delay, delayErr := optionalDuration(r.URL.Query(), "delay")
-		if err := errors.Join(waitErr, delayErr); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
+func canStop(o *Options, w http.ResponseWriter, r *http.Request) {
+	wait, waitErr := optionalDuration(r.URL.Query(), "wait")
+	delay, delayErr := optionalDuration(r.URL.Query(), "delay")
+	if err := errors.Join(waitErr, delayErr); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	if WhyNotLocal(r) != "" {
+		delay = min(delay, maxRemoteStopDelay)
+	}
+	if o.CanStop != nil {
+		ctx, cancel := context.WithTimeout(r.Context(), stopAnswerTime)
+		defer cancel()
+		if err := o.CanStop(ctx, StopQuery{Wait: wait, Delay: min(delay, maxStopDelay)}); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		if WhyNotLocal(r) != "" {
-			delay = min(delay, maxRemoteStopDelay)
-		}
-		if options.CanStop != nil {
-			ctx, cancel := context.WithTimeout(r.Context(), stopAnswerTime)
-			defer cancel()
-			if err := options.CanStop(ctx, StopQuery{Wait: wait, Delay: min(delay, maxStopDelay)}); err != nil {
-				http.Error(w, err.Error(), http.StatusServiceUnavailable)
-				return
-			}
-		}
-		fmt.Fprintln(w, "ok")
 	}
+	fmt.Fprintln(w, "ok")
 }
 
 func optionalDuration(parameters url.Values, name string) (time.Duration, error) {

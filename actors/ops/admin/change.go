@@ -58,11 +58,9 @@ type Changed struct {
 // the keys that the body lacks. It must hold no pointer, slice or map, since requests would share that.
 func action[C Change](blank C, needs Permission, summary string) Route {
 	declared := blank.Action()
-	handler := func(o Options) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			if change := blank; declared.ignoresBody || read(w, r, &change) {
-				o.answer(w, r, change)
-			}
+	handler := func(o *Options, w http.ResponseWriter, r *http.Request) {
+		if change := blank; declared.ignoresBody || read(w, r, &change) {
+			o.answer(w, r, change)
 		}
 	}
 	return route("POST "+declared.Path, needs, handler, summary).when(hasChanges)

@@ -29,10 +29,8 @@ type Clients struct {
 }
 
 // listClients shows who is connected.
-func listClients(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		writeClients(w, options.Status().NodeID, options.Clients())
-	}
+func listClients(o *Options, w http.ResponseWriter, _ *http.Request) {
+	writeClients(w, o.Status().NodeID, o.Clients())
 }
 
 func writeClients(w http.ResponseWriter, nodeID int32, clients []Client) {

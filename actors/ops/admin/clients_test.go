@@ -15,9 +15,9 @@ func TestClientsAreShownToAdministratorsOnly(t *testing.T) {
 	o.Clients = func() []Client {
 		return []Client{{User: "User:late", Since: begun.Add(time.Hour)}, {User: "User:<early>", Since: begun}}
 	}
-	open := newHandler(o)
+	open := Routes(o)
 	o.APIKey = "secret"
-	locked := newHandler(o)
+	locked := Routes(o)
 	for _, one := range []struct {
 		handler     http.Handler
 		remote, key string

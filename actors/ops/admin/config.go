@@ -17,6 +17,6 @@ type Setting struct {
 	Changed bool   `json:"changed"` // the value differs from that of a node without configuration
 }
 
-func describeConfig(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, options.Config()) }
+func describeConfig(o *Options, w http.ResponseWriter, _ *http.Request) {
+	writeJSON(w, http.StatusOK, o.Config())
 }

@@ -11,9 +11,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
-// Routes returns the handler of the route table, for callers in this process. See ConsoleTransport.
-func Routes(options Options) http.Handler { return newHandler(options) }
-
 // withPages sends the requests that match no route to the console, which has its own authentication and CSRF
 // protection. A request for / that does not accept HTML still gets the list of routes.
 func withPages(routes, pages http.Handler) http.Handler {

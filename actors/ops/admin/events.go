@@ -17,20 +17,18 @@ import (
 // aboutParameter selects the events about a node, since the parameter node relays a request.
 const aboutParameter = "about"
 
-func listEvents(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		query, err := parseEventQuery(r.URL.Query())
-		if err != nil {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
-			return
-		}
-		who, access := callerOf(r), o.current().Access
-		who.Principal = cmp.Or(who.Principal, request.Anonymous) // The empty principal is that of a broker.
-		writeJSON(w, http.StatusOK, o.Events(r.Context(), query, func(resource acl.Resource) bool {
-			return who.trusted || access.Logins == nil || resource == acl.Cluster || // The route needs that.
-				access.Env.May(who.Client, acl.Describe, resource)
-		}))
+func listEvents(o *Options, w http.ResponseWriter, r *http.Request) {
+	query, err := parseEventQuery(r.URL.Query())
+	if err != nil {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
+		return
 	}
+	who, access := callerOf(r), o.current().Access
+	who.Principal = cmp.Or(who.Principal, request.Anonymous) // The empty principal is that of a broker.
+	writeJSON(w, http.StatusOK, o.Events(r.Context(), query, func(resource acl.Resource) bool {
+		return who.trusted || access.Logins == nil || resource == acl.Cluster || // The route needs that.
+			access.Env.May(who.Client, acl.Describe, resource)
+	}))
 }
 
 // EventParameters returns the parameters of GET /admin/events for a query.

@@ -30,48 +30,42 @@ type ArmedFault struct {
 	Strikes int `json:"strikes"`
 }
 
-func addFault(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var f Fault
-		if !read(w, r, &f) {
-			return
-		}
-		id, err := options.Faults.Add(kit.Fault{
-			Path: f.Path, Message: f.Message, Nth: f.Nth, OneIn: f.OneIn, Seed: f.Seed, Times: f.Times,
-			Point: kit.Point(f.Point), Step: f.Step, Do: kit.Effect(f.Do),
-			For: time.Duration(f.ForMillis) * time.Millisecond,
+func addFault(o *Options, w http.ResponseWriter, r *http.Request) {
+	var f Fault
+	if !read(w, r, &f) {
+		return
+	}
+	id, err := o.Faults.Add(kit.Fault{
+		Path: f.Path, Message: f.Message, Nth: f.Nth, OneIn: f.OneIn, Seed: f.Seed, Times: f.Times,
+		Point: kit.Point(f.Point), Step: f.Step, Do: kit.Effect(f.Do),
+		For: time.Duration(f.ForMillis) * time.Millisecond,
+	})
+	if err != nil {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
+		return
+	}
+	number := strconv.FormatUint(id, 10)
+	writeJSON(w, http.StatusOK, Changed{Success: true, Message: "fault " + number + " is armed"})
+}
+
+func listFaults(o *Options, w http.ResponseWriter, _ *http.Request) {
+	list := []ArmedFault{}
+	for _, one := range o.Faults.List() {
+		f := one.Fault
+		list = append(list, ArmedFault{
+			ID: one.ID, Seen: one.Seen, Strikes: one.Strikes, Fault: Fault{
+				Path: f.Path, Message: f.Message, Nth: f.Nth, OneIn: f.OneIn, Seed: f.Seed, Times: f.Times,
+				Point: string(f.Point), Step: f.Step, Do: string(f.Do), ForMillis: f.For.Milliseconds(),
+			},
 		})
-		if err != nil {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
-			return
-		}
-		number := strconv.FormatUint(id, 10)
-		writeJSON(w, http.StatusOK, Changed{Success: true, Message: "fault " + number + " is armed"})
 	}
+	writeJSON(w, http.StatusOK, list)
 }
 
-func listFaults(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		list := []ArmedFault{}
-		for _, one := range options.Faults.List() {
-			f := one.Fault
-			list = append(list, ArmedFault{
-				ID: one.ID, Seen: one.Seen, Strikes: one.Strikes, Fault: Fault{
-					Path: f.Path, Message: f.Message, Nth: f.Nth, OneIn: f.OneIn, Seed: f.Seed, Times: f.Times,
-					Point: string(f.Point), Step: f.Step, Do: string(f.Do), ForMillis: f.For.Milliseconds(),
-				},
-			})
-		}
-		writeJSON(w, http.StatusOK, list)
+func clearFaults(o *Options, w http.ResponseWriter, _ *http.Request) {
+	o.Faults.Clear()
+	if o.RequestFaults != nil {
+		o.RequestFaults.Clear()
 	}
-}
-
-func clearFaults(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		options.Faults.Clear()
-		if options.RequestFaults != nil {
-			options.RequestFaults.Clear()
-		}
-		writeJSON(w, http.StatusOK, Changed{Success: true, Message: "no fault is armed"})
-	}
+	writeJSON(w, http.StatusOK, Changed{Success: true, Message: "no fault is armed"})
 }

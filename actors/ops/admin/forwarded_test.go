@@ -21,7 +21,7 @@ func expectLocal(t *testing.T, name string, r *http.Request, want bool) {
 	t.Helper()
 	o, changed := options(), false
 	o.Change = func(context.Context, Change) error { changed = true; return nil }
-	newHandler(o).ServeHTTP(httptest.NewRecorder(), r)
+	Routes(o).ServeHTTP(httptest.NewRecorder(), r)
 	address := map[bool]string{true: "127.0.0.1:5", false: "via-127.0.0.1:5"}[want]
 	if changed != want || ClientAddress(r) != address {
 		t.Errorf("%s: served %v as %s (%s), want %v as %s", name, changed, ClientAddress(r), WhyNotLocal(r), want, address)

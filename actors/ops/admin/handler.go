@@ -24,24 +24,20 @@ type healthAnswer struct {
 }
 
 // healthz leaves the cause to the log, because the route is public and the cause may name a topic.
-func healthz(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		if options.Live != nil && options.Live() != nil {
-			http.Error(w, "the node hangs and needs a restart", http.StatusServiceUnavailable)
-			return
-		}
-		fmt.Fprintln(w, "ok")
+func healthz(o *Options, w http.ResponseWriter, _ *http.Request) {
+	if o.Live != nil && o.Live() != nil {
+		http.Error(w, "the node hangs and needs a restart", http.StatusServiceUnavailable)
+		return
 	}
+	fmt.Fprintln(w, "ok")
 }
 
-func index(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, "chronik\n\n/metrics\n/metrics/kafka\n/healthz\n/readyz\n"+
-			"/admin/health\n/admin/status\n/admin/plan\n/admin/events\n"+
-			"/admin/clients\n/admin/config\n/admin/log\n/admin/tree\n")
-		if options.Pprof {
-			fmt.Fprintln(w, "/debug/pprof/")
-		}
+func index(o *Options, w http.ResponseWriter, _ *http.Request) {
+	fmt.Fprint(w, "chronik\n\n/metrics\n/metrics/kafka\n/healthz\n/readyz\n"+
+		"/admin/health\n/admin/status\n/admin/plan\n/admin/events\n"+
+		"/admin/clients\n/admin/config\n/admin/log\n/admin/tree\n")
+	if o.Pprof {
+		fmt.Fprintln(w, "/debug/pprof/")
 	}
 }
 
@@ -55,24 +51,22 @@ func commandLine(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprint(w, strings.Join(arguments, "\x00"))
 }
 
-func adminHealth(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		node := options.Status()
-		answer := healthAnswer{Status: "healthy", NodeID: node.NodeID, ClusterID: node.ClusterID}
-		if node.Downgrade != nil && r.URL.Query().Get("include") == "downgrade" {
-			answer.Oldest = string(node.Downgrade.Known)
-		}
-		status := http.StatusOK
-		if err := options.Ready(); err != nil {
-			answer.Status, answer.Reason, status = "starting", err.Error(), http.StatusServiceUnavailable
-			if errors.Is(err, errUnfit) {
-				answer.Status = "unhealthy"
-			} else if node.Disk.Full {
-				answer.Status = "disk full"
-			}
-		}
-		writeJSON(w, status, answer)
+func adminHealth(o *Options, w http.ResponseWriter, r *http.Request) {
+	node := o.Status()
+	answer := healthAnswer{Status: "healthy", NodeID: node.NodeID, ClusterID: node.ClusterID}
+	if node.Downgrade != nil && r.URL.Query().Get("include") == "downgrade" {
+		answer.Oldest = string(node.Downgrade.Known)
 	}
+	status := http.StatusOK
+	if err := o.Ready(); err != nil {
+		answer.Status, answer.Reason, status = "starting", err.Error(), http.StatusServiceUnavailable
+		if errors.Is(err, errUnfit) {
+			answer.Status = "unhealthy"
+		} else if node.Disk.Full {
+			answer.Status = "disk full"
+		}
+	}
+	writeJSON(w, status, answer)
 }
 
 func adminStatus(options Options) http.HandlerFunc {

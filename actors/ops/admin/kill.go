@@ -66,24 +66,22 @@ func parseAddress(text string) netip.AddrPort {
 }
 
 // killClients answers with the selected connections, once they are closed.
-func killClients(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var selection KillClients
-		if !read(w, r, &selection) {
-			return
-		}
-		if err := selection.Check(); err != nil {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
-			return
-		}
-		ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
-		defer cancel()
-		closed, err := o.Kill(ctx, selection)
-		o.Audit(auditCaller(r), selection.audit(), err)
-		if err != nil {
-			writeJSON(w, http.StatusGatewayTimeout, Changed{Message: err.Error()})
-			return
-		}
-		writeClients(w, o.Status().NodeID, closed)
+func killClients(o *Options, w http.ResponseWriter, r *http.Request) {
+	var selection KillClients
+	if !read(w, r, &selection) {
+		return
 	}
+	if err := selection.Check(); err != nil {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
+	defer cancel()
+	closed, err := o.Kill(ctx, selection)
+	o.Audit(auditCaller(r), selection.audit(), err)
+	if err != nil {
+		writeJSON(w, http.StatusGatewayTimeout, Changed{Message: err.Error()})
+		return
+	}
+	writeClients(w, o.Status().NodeID, closed)
 }

@@ -29,7 +29,7 @@ func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 	o := options()
 	var got any
 	o.Change = func(_ context.Context, change Change) error { got = change; return nil }
-	h := newHandler(o)
+	h := Routes(o)
 	for _, test := range []struct {
 		path, body, message string
 		want                any
@@ -68,9 +68,9 @@ func TestWhoAsksForAChangeIsTold(t *testing.T) {
 	failed, told := errors.New("no such node"), []any{}
 	o.Change = func(context.Context, Change) error { return failed }
 	o.Audit = func(by Caller, text AuditText, err error) { told = append(told, by, text, err) }
-	post(newHandler(o), "/admin/remove-node", `{"node_id": 4}`)
+	post(Routes(o), "/admin/remove-node", `{"node_id": 4}`)
 	o.APIKey = "key"
-	post(newHandler(o), "/admin/remove-node", `{"node_id": 5}`)
+	post(Routes(o), "/admin/remove-node", `{"node_id": 5}`)
 	here := Caller{Host: "127.0.0.1"}
 	want := []any{here, audited("RemoveNode", "BROKER:4"), failed}
 	if !reflect.DeepEqual(told, want) {
@@ -78,7 +78,7 @@ func TestWhoAsksForAChangeIsTold(t *testing.T) {
 	}
 	told = nil
 	change := httptest.NewRequest("POST", "/admin/rebalance", http.NoBody)
-	answer, err := ConsoleTransport(newHandler(o), 1, "User:ann", acl.Groups{}, "192.0.2.1:5").RoundTrip(change)
+	answer, err := ConsoleTransport(Routes(o), 1, "User:ann", acl.Groups{}, "192.0.2.1:5").RoundTrip(change)
 	if err != nil || answer.StatusCode != http.StatusConflict {
 		t.Fatalf("got %+v, %v, want that the change has failed", answer, err)
 	}
@@ -90,7 +90,7 @@ func TestWhoAsksForAChangeIsTold(t *testing.T) {
 func TestAChangeThatCannotBeReadIsRefused(t *testing.T) {
 	o := options()
 	o.Change = func(_ context.Context, change Change) error { return fmt.Errorf("got %+v", change) }
-	h := newHandler(o)
+	h := Routes(o)
 	for body, want := range map[string]string{
 		"":                                      "EOF",
 		"[]":                                    "cannot unmarshal",
@@ -136,7 +136,7 @@ func TestHowAChangeWentIsInTheStatus(t *testing.T) {
 	} {
 		o := options()
 		o.Change = func(context.Context, Change) error { return test.err }
-		w := post(newHandler(o), "/admin/remove-node", `{"node_id": 4}`)
+		w := post(Routes(o), "/admin/remove-node", `{"node_id": 4}`)
 		var answer Changed
 		if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
 			t.Fatal(err)
@@ -153,7 +153,7 @@ func TestAChangeThatGetsNoAnswerEnds(t *testing.T) {
 		o := options()
 		o.Change = func(ctx context.Context, _ Change) error { <-ctx.Done(); return ctx.Err() }
 		begun := time.Now()
-		w := post(newHandler(o), "/admin/rebalance", "")
+		w := post(Routes(o), "/admin/rebalance", "")
 		if w.Code != http.StatusGatewayTimeout || time.Since(begun) != changeTimeout {
 			t.Errorf("%d after %s: %s", w.Code, time.Since(begun), w.Body)
 		}
@@ -168,7 +168,7 @@ func TestAPageOfAnotherSiteChangesNothing(t *testing.T) {
 	r.RemoteAddr = "127.0.0.1:5"
 	r.Header.Set("Origin", "https://elsewhere.example")
 	w := httptest.NewRecorder()
-	newHandler(o).ServeHTTP(w, r)
+	Routes(o).ServeHTTP(w, r)
 	if w.Code != http.StatusForbidden {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
@@ -215,7 +215,7 @@ func TestStatusHoldsTheCluster(t *testing.T) {
 			Unsettled: []PartitionStatus{{Topic: "orders", Partition: 3, Leader: -1, Replicas: []int32{7}, InSync: []int32{}}},
 		}
 	}
-	w := call(newHandler(o), "GET", "/admin/status", "10.0.0.1:5", "")
+	w := call(Routes(o), "GET", "/admin/status", "10.0.0.1:5", "")
 	var fields map[string]any
 	if err := json.Unmarshal(w.Body.Bytes(), &fields); err != nil {
 		t.Fatal(err)
@@ -238,7 +238,7 @@ func TestAnIntentWithoutItsValueIsRefused(t *testing.T) {
 	o := options()
 	o.Change = func(_ context.Context, change Change) error { t.Errorf("got %+v", change); return nil }
 	for _, path := range []string{"/admin/maintenance", "/admin/automatic-moves", "/admin/cancel-removal"} {
-		if w := post(newHandler(o), path, "{}"); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "is missing") {
+		if w := post(Routes(o), path, "{}"); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "is missing") {
 			t.Errorf("%s: got %d %s", path, w.Code, w.Body)
 		}
 	}

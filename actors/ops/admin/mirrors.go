@@ -22,38 +22,32 @@ const (
 
 func hasMirrors(o Options) bool { return o.Mirrors != nil }
 
-func describeMirrors(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		_, _ = o.respondOnMirrors(w, r, api.Describe{Name: r.URL.Query().Get("name")}) // The response has both.
+func describeMirrors(o *Options, w http.ResponseWriter, r *http.Request) {
+	_, _ = o.respondOnMirrors(w, r, api.Describe{Name: r.URL.Query().Get("name")}) // The response has both.
+}
+
+func addMirror(o *Options, w http.ResponseWriter, r *http.Request) {
+	var request api.Add
+	if !readUpTo(w, r, &request, mirrorBytes) {
+		return
+	}
+	response, err := o.respondOnMirrors(w, r, request)
+	if err == nil && len(response.(*api.Plan).Refusals) > 0 {
+		err = errors.New("refused")
+	}
+	if !request.DryRun {
+		source := "SOURCE:" + strings.Join(request.Seeds, ",")
+		o.Audit(auditCaller(r), audited("AddMirror", "MIRROR:"+request.Name, source), err)
 	}
 }
 
-func addMirror(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var request api.Add
-		if !readUpTo(w, r, &request, mirrorBytes) {
-			return
-		}
-		response, err := o.respondOnMirrors(w, r, request)
-		if err == nil && len(response.(*api.Plan).Refusals) > 0 {
-			err = errors.New("refused")
-		}
-		if !request.DryRun {
-			source := "SOURCE:" + strings.Join(request.Seeds, ",")
-			o.Audit(auditCaller(r), audited("AddMirror", "MIRROR:"+request.Name, source), err)
-		}
+func changeMirror(o *Options, w http.ResponseWriter, r *http.Request) {
+	var request api.Change
+	if !readUpTo(w, r, &request, mirrorBytes) {
+		return
 	}
-}
-
-func changeMirror(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var request api.Change
-		if !readUpTo(w, r, &request, mirrorBytes) {
-			return
-		}
-		if _, err := o.respondOnMirrors(w, r, request); !request.DryRun && request.Action != api.Check {
-			o.Audit(auditCaller(r), auditedMirrorChange(request), err)
-		}
+	if _, err := o.respondOnMirrors(w, r, request); !request.DryRun && request.Action != api.Check {
+		o.Audit(auditCaller(r), auditedMirrorChange(request), err)
 	}
 }
 
@@ -68,12 +62,10 @@ func auditedMirrorChange(change api.Change) AuditText {
 	return audited("ChangeMirror", append(details, resources("TOPIC:", change.Topics)...)...)
 }
 
-func readSource(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var request api.Read
-		if readUpTo(w, r, &request, mirrorBytes) {
-			_, _ = o.respondOnMirrors(w, r, request) // The response has both.
-		}
+func readSource(o *Options, w http.ResponseWriter, r *http.Request) {
+	var request api.Read
+	if readUpTo(w, r, &request, mirrorBytes) {
+		_, _ = o.respondOnMirrors(w, r, request) // The response has both.
 	}
 }
 

@@ -47,19 +47,17 @@ const MaxNamed = 20
 // ErrUnavailable is wrapped by the errors of Options.Plan and Options.Node that pass, as during an election.
 var ErrUnavailable = errors.New("ask again")
 
-func describePlan(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) { describe(w, r, o.Plan) }
+func describePlan(o *Options, w http.ResponseWriter, r *http.Request) {
+	describe(w, r, o.Plan)
 }
 
-func describeNode(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		id, err := strconv.ParseUint(r.PathValue("id"), 10, 31)
-		if err != nil {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: "the id of a node is a number from 0 on"})
-			return
-		}
-		describe(w, r, func(ctx context.Context) (NodeProgress, error) { return o.Node(ctx, int32(id)) })
+func describeNode(o *Options, w http.ResponseWriter, r *http.Request) {
+	id, err := strconv.ParseUint(r.PathValue("id"), 10, 31)
+	if err != nil {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: "the id of a node is a number from 0 on"})
+		return
 	}
+	describe(w, r, func(ctx context.Context) (NodeProgress, error) { return o.Node(ctx, int32(id)) })
 }
 
 // describe responds with a value for which the controller has to be asked.

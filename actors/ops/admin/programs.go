@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"net"
 	"slices"
 	"time"
 )
@@ -25,12 +24,9 @@ func Programs(lists ...Clients) []Program {
 	var all []Program
 	for _, list := range lists {
 		for _, one := range list.Clients {
-			host, _, err := net.SplitHostPort(one.Address)
-			if err != nil {
-				host = one.Address
-			}
 			all = append(all, Program{
-				ClientID: one.ClientID, User: one.User, Host: host, Software: one.Software, Version: one.Version,
+				ClientID: one.ClientID, User: one.User, Host: hostOf(one.Address),
+				Software: one.Software, Version: one.Version,
 				Nodes: []int32{list.NodeID}, Listeners: []string{one.Listener}, Connections: 1, Since: one.Since,
 				Requests: one.Requests, BytesIn: one.BytesIn, BytesOut: one.BytesOut,
 			})

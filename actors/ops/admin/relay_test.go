@@ -46,7 +46,7 @@ func TestPagesOfOtherNodesAreShown(t *testing.T) {
 		}
 		return kit.Address{}
 	}
-	h := newHandler(o)
+	h := Routes(o)
 	for _, one := range []struct {
 		path, key string
 		status    int
@@ -96,7 +96,7 @@ func TestProgramsInsideReachOtherNodes(t *testing.T) {
 	o := options()
 	o.Link = func(int32) kit.Address { return link8 }
 	for node, want := range map[int32]string{7: `"cluster_id": "cluster"`, 8: `"cluster_id": "there"`} {
-		answer, err := ConsoleTransport(newHandler(o), node, "", acl.Groups{}, "127.0.0.1:5").RoundTrip(httptest.NewRequest("GET", "/admin/status", http.NoBody))
+		answer, err := ConsoleTransport(Routes(o), node, "", acl.Groups{}, "127.0.0.1:5").RoundTrip(httptest.NewRequest("GET", "/admin/status", http.NoBody))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -143,11 +143,9 @@ func TestPagesForOthersAreBounded(t *testing.T) {
 }
 
 func TestAMarkedChangeIsRelayedWithItsBodyAndCaller(t *testing.T) {
-	routes := []Route{route("POST /admin/echo", alterCluster, func(o Options) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			body, _ := io.ReadAll(r.Body)
-			fmt.Fprintf(w, "%d %v %s key=%s.", o.Status().NodeID, auditCaller(r), body, r.Header.Get(APIKeyHeader))
-		}
+	routes := []Route{route("POST /admin/echo", alterCluster, func(o *Options, w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		fmt.Fprintf(w, "%d %v %s key=%s.", o.Status().NodeID, auditCaller(r), body, r.Header.Get(APIKeyHeader))
 	}, "").relayed()}
 	other := options()
 	other.Status = func() Status { return Status{NodeID: 8} }

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -21,14 +21,6 @@ import (
 // faultRelayTimeout bounds the wait for one other node. It is below the 5 s that a command waits for a list.
 const faultRelayTimeout = 4 * time.Second
 
-// faultRefusal is why a node has not done what it was asked, with the HTTP status for that.
-type faultRefusal struct {
-	status int
-	text   string
-}
-
-func (r *faultRefusal) Error() string { return r.text }
-
 // faultCall is what a route does on each node.
 type faultCall struct {
 	method string
@@ -36,79 +28,75 @@ type faultCall struct {
 	fault  RequestFault // POST
 }
 
-func addRequestFault(o Options) http.HandlerFunc {
-	return o.serveRequestFaults(func(w http.ResponseWriter, r *http.Request) {
-		call := faultCall{method: http.MethodPost}
-		if !read(w, r, &call.fault) {
+func addRequestFault(o *Options, w http.ResponseWriter, r *http.Request) {
+	call := faultCall{method: http.MethodPost}
+	if !o.acceptsFaults(w) || !read(w, r, &call.fault) {
+		return
+	}
+	if call.fault.Name == "" {
+		call.fault.Name = fmt.Sprintf("fault-%08x", kit.Random.Uint32())
+	}
+	nodes, all := o.faultNodes(r)
+	for i, node := range nodes {
+		armed, refused := o.callFaults(r, node, call)
+		if refused != nil {
+			o.disarm(r, nodes[:i], call.fault.Name, refused)
+			writeJSON(w, refused.status, Changed{Message: refused.answer})
 			return
 		}
-		if call.fault.Name == "" {
-			call.fault.Name = fmt.Sprintf("fault-%08x", kit.Random.Uint32())
-		}
-		nodes, all := o.faultNodes(r)
-		for i, node := range nodes {
-			armed, refused := o.callFaults(r, node, call)
-			if refused != nil {
-				o.disarm(r, nodes[:i], call.fault.Name, refused)
-				writeJSON(w, refused.status, Changed{Message: refused.text})
-				return
-			}
-			all.add(armed)
-		}
-		writeJSON(w, http.StatusOK, all)
-	})
+		all.add(armed)
+	}
+	writeJSON(w, http.StatusOK, all)
 }
 
 // disarm removes a fault that another node has refused, so that no test relies on half of it. It goes on if
 // the caller has left, and adds to the refusal where it has failed.
-func (o *Options) disarm(r *http.Request, nodes []int32, name string, refused *faultRefusal) {
+func (o *Options) disarm(r *http.Request, nodes []int32, name string, refused *refusal) {
 	r = r.WithContext(context.WithoutCancel(r.Context()))
 	for _, node := range nodes {
 		if _, failed := o.callFaults(r, node, faultCall{method: http.MethodDelete, name: name}); failed != nil {
-			refused.text += fmt.Sprintf("; the fault %s is still armed on node %d", name, node)
+			refused.answer += fmt.Sprintf("; the fault %s is still armed on node %d", name, node)
 		}
 	}
 }
 
-func listRequestFaults(o Options) http.HandlerFunc {
-	return o.serveRequestFaults(func(w http.ResponseWriter, r *http.Request) {
+func listRequestFaults(o *Options, w http.ResponseWriter, r *http.Request) {
+	if o.acceptsFaults(w) {
 		o.answerForAll(w, r, faultCall{method: http.MethodGet})
-	})
-}
-
-func removeRequestFaults(o Options) http.HandlerFunc {
-	return o.serveRequestFaults(func(w http.ResponseWriter, r *http.Request) {
-		o.answerForAll(w, r, faultCall{method: http.MethodDelete, name: r.PathValue("name")})
-	})
-}
-
-// serveRequestFaults refuses all requests unless the node allows faults.
-func (o *Options) serveRequestFaults(handler http.HandlerFunc) http.HandlerFunc {
-	if o.RequestFaults != nil {
-		return handler
 	}
-	return func(w http.ResponseWriter, _ *http.Request) {
+}
+
+func removeRequestFaults(o *Options, w http.ResponseWriter, r *http.Request) {
+	if o.acceptsFaults(w) {
+		o.answerForAll(w, r, faultCall{method: http.MethodDelete, name: r.PathValue("name")})
+	}
+}
+
+// acceptsFaults responds with 404 and returns false unless the node allows faults.
+func (o *Options) acceptsFaults(w http.ResponseWriter) bool {
+	if o.RequestFaults == nil {
 		text := fmt.Sprintf("node %d does not accept faults; admin.faults allows them, for tests only",
 			o.Status().NodeID)
 		writeJSON(w, http.StatusNotFound, Changed{Message: text})
 	}
+	return o.RequestFaults != nil
 }
 
 // answerForAll lists or removes faults on every node that it reaches, and fails if it has missed one. A node
 // that responds with 404 has no such fault.
 func (o *Options) answerForAll(w http.ResponseWriter, r *http.Request, call faultCall) {
 	nodes, all := o.faultNodes(r)
-	var missed []error
+	var missed []string
 	for _, node := range nodes {
 		faults, refused := o.callFaults(r, node, call)
 		if refused != nil && refused.status != http.StatusNotFound {
-			missed = append(missed, refused)
+			missed = append(missed, refused.answer)
 		}
 		all.add(faults)
 	}
 	switch {
 	case len(missed) > 0:
-		writeJSON(w, http.StatusBadGateway, Changed{Message: errors.Join(missed...).Error()})
+		writeJSON(w, http.StatusBadGateway, Changed{Message: strings.Join(missed, "\n")})
 	case call.name != "" && len(all.Faults) == 0:
 		writeJSON(w, http.StatusNotFound, Changed{Message: fmt.Sprintf("no fault is named %q", call.name)})
 	default:
@@ -137,8 +125,7 @@ func (o *Options) faultNodes(r *http.Request) (nodes []int32, empty RequestFault
 }
 
 // callFaults makes a call on one node, and returns the faults that it concerns there.
-func (o *Options) callFaults(r *http.Request, node int32, call faultCall,
-) ([]ArmedRequestFault, *faultRefusal) {
+func (o *Options) callFaults(r *http.Request, node int32, call faultCall) ([]ArmedRequestFault, *refusal) {
 	if node != o.Status().NodeID {
 		return o.relayFaults(r, node, call)
 	}
@@ -149,7 +136,7 @@ func (o *Options) callFaults(r *http.Request, node int32, call faultCall,
 			added, err = o.RequestFaults.Add(fault)
 		}
 		if err != nil {
-			return nil, &faultRefusal{http.StatusBadRequest, err.Error()}
+			return nil, &refusal{status: http.StatusBadRequest, answer: err.Error()}
 		}
 		o.Audit(auditCaller(r), audited("RequestFault", "FAULT:"+call.fault.Name), nil)
 	}
@@ -167,8 +154,7 @@ func (o *Options) callFaults(r *http.Request, node int32, call faultCall,
 	return faults, nil
 }
 
-func (o *Options) relayFaults(r *http.Request, node int32, call faultCall,
-) ([]ArmedRequestFault, *faultRefusal) {
+func (o *Options) relayFaults(r *http.Request, node int32, call faultCall) ([]ArmedRequestFault, *refusal) {
 	ctx, cancel := context.WithTimeout(r.Context(), faultRelayTimeout)
 	defer cancel()
 	var answer struct {
@@ -183,12 +169,13 @@ func (o *Options) relayFaults(r *http.Request, node int32, call faultCall,
 	case err == nil && response.StatusCode == http.StatusOK:
 		return answer.Faults, nil
 	case err == nil:
-		return nil, &faultRefusal{response.StatusCode, answer.Message}
+		return nil, &refusal{status: response.StatusCode, answer: answer.Message}
 	case response != nil && response.StatusCode == http.StatusNotFound:
 		text := fmt.Sprintf("node %d runs an older version, which has no faults on requests", node)
-		return nil, &faultRefusal{http.StatusNotFound, text}
+		return nil, &refusal{status: http.StatusNotFound, answer: text}
 	}
-	return nil, &faultRefusal{http.StatusBadGateway, fmt.Sprintf("node %d does not answer: %v", node, err)}
+	text := fmt.Sprintf("node %d does not answer: %v", node, err)
+	return nil, &refusal{status: http.StatusBadGateway, answer: text}
 }
 
 // relayed returns the request for another node.

@@ -9,7 +9,8 @@ import (
 func TestRequireTLSRefusesLoginsFromOtherMachinesOverPlainHTTP(t *testing.T) {
 	o := options()
 	o.APIKey, o.Access.RequireTLS, o.Recent = "key", true, func() []byte { return nil }
-	handler := withPages(newHandler(o), o.Access.requireTLS(healthz(o)))
+	pages := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { healthz(&o, w, r) })
+	handler := withPages(Routes(o), o.Access.requireTLS(pages))
 	for path, plain := range map[string]int{"/login": 403, "/admin/log": 403, "/readyz": 200, "/metrics": 200} {
 		for _, c := range []struct {
 			scheme, from string

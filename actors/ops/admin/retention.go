@@ -28,19 +28,17 @@ type ExpiringPartition struct {
 	AtLeast   bool   `json:"at_least,omitempty"` // A part of the log could not be counted.
 }
 
-func countExpiring(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		limit := Retention{Millis: -1, Bytes: -1}
-		for name, into := range map[string]*int64{"ms": &limit.Millis, "bytes": &limit.Bytes} {
-			if number, err := strconv.ParseInt(r.URL.Query().Get(name), 10, 64); err == nil {
-				*into = number
-			} else if r.URL.Query().Has(name) {
-				writeJSON(w, http.StatusBadRequest, Changed{Message: name + ": is not a whole number"})
-				return
-			}
+func countExpiring(o *Options, w http.ResponseWriter, r *http.Request) {
+	limit := Retention{Millis: -1, Bytes: -1}
+	for name, into := range map[string]*int64{"ms": &limit.Millis, "bytes": &limit.Bytes} {
+		if number, err := strconv.ParseInt(r.URL.Query().Get(name), 10, 64); err == nil {
+			*into = number
+		} else if r.URL.Query().Has(name) {
+			writeJSON(w, http.StatusBadRequest, Changed{Message: name + ": is not a whole number"})
+			return
 		}
-		writeJSON(w, http.StatusOK, o.Expiring(r.Context(), limit))
 	}
+	writeJSON(w, http.StatusOK, o.Expiring(r.Context(), limit))
 }
 
 // ExpiringOn asks another node for its Expiring over the peer link.

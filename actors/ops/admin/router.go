@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
-// newHandler returns the handler for the route table.
-func newHandler(options Options) http.Handler { return newRouter(options, table) }
+// Routes returns the handler of the route table. Callers in this process reach it by ConsoleTransport.
+func Routes(options Options) http.Handler { return newRouter(options, table) }
 
 // newRouter puts the permission check before each route. It panics if a route declares no permission.
 func newRouter(options Options, routes []Route) http.Handler {

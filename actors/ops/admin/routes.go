@@ -48,8 +48,18 @@ type Route struct {
 	bootstrap bool
 }
 
-func route(pattern string, needs Permission, handler func(Options) http.HandlerFunc, summary string) Route {
-	return Route{Pattern: pattern, Permission: needs, Summary: summary, handler: handler}
+// routeHandler answers a request. It must not change the options, which all requests share.
+type routeHandler func(*Options, http.ResponseWriter, *http.Request)
+
+func route(pattern string, needs Permission, handler routeHandler, summary string) Route {
+	return stateful(pattern, needs, func(o Options) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) { handler(&o, w, r) }
+	}, summary)
+}
+
+// stateful is route for a handler that is built once for each router, and keeps state between requests.
+func stateful(pattern string, needs Permission, build func(Options) http.HandlerFunc, summary string) Route {
+	return Route{Pattern: pattern, Permission: needs, Summary: summary, handler: build}
 }
 
 // when makes the route answer 404 on a node whose options fail the test.
@@ -69,21 +79,22 @@ func Table() []Route { return slices.Clone(table) }
 var table = slices.Concat([]Route{
 	route("GET /{$}", public, index, "a list of routes; browsers get the console"),
 	route("GET /healthz", public, healthz, "200 unless the node hangs and needs a restart"),
-	route("GET /readyz", public, readyz, "200 when Kafka clients are served, else 503 and the reason"),
+	stateful("GET /readyz", public, readyz, "200 when Kafka clients are served, else 503 and the reason"),
 	route("GET /admin/health", public, adminHealth, "the same as JSON"),
 	route("GET /admin/can-stop", public, canStop, "503 while another node is down, behind or about to stop"),
-	route("GET /metrics", public, nodeMetrics, "metrics of the node, for Prometheus"),
-	route("GET /metrics/kafka", scrape, kafkaMetrics, "topics, groups and lag, named as by kafka_exporter").
+	stateful("GET /metrics", public, nodeMetrics, "metrics of the node, for Prometheus"),
+	stateful("GET /metrics/kafka", scrape, kafkaMetrics, "topics, groups and lag, named as by kafka_exporter").
 		when(func(o Options) bool { return o.Kafka != nil }),
 
-	route("GET /admin/status", inspect, adminStatus, "`cluster status`").forBootstrap(),
+	stateful("GET /admin/status", inspect, adminStatus, "`cluster status`").forBootstrap(),
 	route("GET /admin/plan", describeCluster, describePlan, "`cluster plan`").
 		when(func(o Options) bool { return o.Plan != nil }),
 	route("GET /admin/events", describeCluster, listEvents, "`cluster events`").
 		when(func(o Options) bool { return o.Events != nil }),
 	route("GET /admin/nodes/{id}", describeCluster, describeNode, "progress of a removal or of maintenance").
 		when(func(o Options) bool { return o.Node != nil }),
-	route("GET /admin/tree", inspect, adminTree, "`tree`").when(func(o Options) bool { return o.Tree != nil }),
+	stateful("GET /admin/tree", inspect, adminTree, "`tree`").
+		when(func(o Options) bool { return o.Tree != nil }),
 	route("GET /admin/config", describeConfigs, describeConfig, "the node's settings, without secrets").
 		when(func(o Options) bool { return o.Config != nil }),
 	route("GET /admin/clients", describeCluster, listClients, "`client list`").
@@ -149,6 +160,6 @@ func hasFaults(o Options) bool   { return o.Faults != nil }
 func hasPprof(o Options) bool    { return o.Pprof }
 
 // fixed adapts a handler that needs no options.
-func fixed(handler http.HandlerFunc) func(Options) http.HandlerFunc {
-	return func(Options) http.HandlerFunc { return handler }
+func fixed(handler http.HandlerFunc) routeHandler {
+	return func(_ *Options, w http.ResponseWriter, r *http.Request) { handler(w, r) }
 }

@@ -30,19 +30,17 @@ type ScrubReport struct {
 
 func hasScrub(o Options) bool { return o.Scrub != nil }
 
-func describeScrub(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, o.Scrub()) }
+func describeScrub(o *Options, w http.ResponseWriter, _ *http.Request) {
+	writeJSON(w, http.StatusOK, o.Scrub())
 }
 
-func startScrub(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if r.ContentLength != 0 && !read(w, r, &struct{}{}) {
-			return
-		}
-		o.StartScrub()
-		o.Audit(auditCaller(r), audited("StartScrub", brokerResource(o.Status().NodeID)), nil)
-		writeJSON(w, http.StatusOK, o.Scrub())
+func startScrub(o *Options, w http.ResponseWriter, r *http.Request) {
+	if r.ContentLength != 0 && !read(w, r, &struct{}{}) {
+		return
 	}
+	o.StartScrub()
+	o.Audit(auditCaller(r), audited("StartScrub", brokerResource(o.Status().NodeID)), nil)
+	writeJSON(w, http.StatusOK, o.Scrub())
 }
 
 func (s *Status) scrubWarnings() (warnings []string) {

@@ -99,38 +99,34 @@ func (o *Options) callerAccess(r *http.Request) CallerAccess {
 	}
 }
 
-func describeSettings(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		if settings, err := o.Settings(); err != nil {
-			writeJSON(w, http.StatusServiceUnavailable, Changed{Message: err.Error()})
-		} else {
-			writeJSON(w, http.StatusOK, settings)
-		}
+func describeSettings(o *Options, w http.ResponseWriter, _ *http.Request) {
+	if settings, err := o.Settings(); err != nil {
+		writeJSON(w, http.StatusServiceUnavailable, Changed{Message: err.Error()})
+	} else {
+		writeJSON(w, http.StatusOK, settings)
 	}
 }
 
-func changeSetting(o Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var change ChangeSetting
-		if !read(w, r, &change) {
-			return
-		}
-		if change.Key == "" || change.Unset == (change.Value != nil) {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: "a change needs key, and either value or unset"})
-			return
-		}
-		ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
-		defer cancel()
-		result, err := o.ChangeSetting(ctx, change, o.callerAccess(r))
-		// An invalid change is not audited, since its value may be a secret that was given for the wrong key.
-		if result.After.Key != "" && !change.DryRun && !errors.Is(err, ErrUnconfirmed) {
-			o.Audit(auditCaller(r), result.audit(change), err)
-		}
-		var status int
-		status, result.Message = result.outcome(change, err)
-		result.Success = err == nil
-		writeJSON(w, status, result)
+func changeSetting(o *Options, w http.ResponseWriter, r *http.Request) {
+	var change ChangeSetting
+	if !read(w, r, &change) {
+		return
 	}
+	if change.Key == "" || change.Unset == (change.Value != nil) {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: "a change needs key, and either value or unset"})
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
+	defer cancel()
+	result, err := o.ChangeSetting(ctx, change, o.callerAccess(r))
+	// An invalid change is not audited, since its value may be a secret that was given for the wrong key.
+	if result.After.Key != "" && !change.DryRun && !errors.Is(err, ErrUnconfirmed) {
+		o.Audit(auditCaller(r), result.audit(change), err)
+	}
+	var status int
+	status, result.Message = result.outcome(change, err)
+	result.Success = err == nil
+	writeJSON(w, status, result)
 }
 
 // audit gives each super user a resource of its own, because the audit log cuts long texts.

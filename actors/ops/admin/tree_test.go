@@ -21,7 +21,7 @@ func TestRatesAreOverTheTimeSinceTheLastLook(t *testing.T) {
 			Failures: 2, Restarts: 2, Failure: "boom", FailedAt: begun, Children: []kit.Node{child},
 		}}, now
 	}
-	h := newHandler(o)
+	h := Routes(o)
 	look := func() Actor {
 		var tree Tree
 		if err := json.Unmarshal(call(h, "GET", "/admin/tree", "10.0.0.1:5", "").Body.Bytes(), &tree); err != nil {
@@ -52,7 +52,7 @@ func TestTheBinaryTreeEqualsTheJSONOfOlderNodes(t *testing.T) {
 	}
 	var trees []Tree
 	for path, isJSON := range map[string]bool{"/admin/tree": true, BinaryTreePath: false} {
-		body := call(newHandler(o), "GET", path, "10.0.0.1:5", "").Body.Bytes()
+		body := call(Routes(o), "GET", path, "10.0.0.1:5", "").Body.Bytes()
 		tree, err := DecodeTree(body)
 		if trees = append(trees, tree); err != nil || json.Valid(body) != isJSON {
 			t.Fatalf("%s: got %q, %v", path, body, err)
