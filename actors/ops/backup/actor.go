@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -109,7 +108,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case served:
-		m.answer()
+		m.Refuse(nil)
 	case link.Returned:
 		a.onReturned(c, m)
 	case link.Noticed:
@@ -202,9 +201,7 @@ func (a *Actor) maybeRun(c *kit.Context) {
 			continue
 		}
 		one.running, one.state.Step = true, "looking at the bucket"
-		w := work{node: a.options.Node, actor: c.Self(), job: one.state.Job, Task: one.Task}
-		w.budget, w.known = cmp.Or(one.budget, jobs.AllBytes), a.monitor.State
-		w.start(c, &a.tasks, &one.result)
+		a.start(c, one)
 	}
 }
 

@@ -224,16 +224,21 @@ const uploading = "upload records, or find them in the bucket"
 // withUploadProblem adds the first upload problem of any node to the error of a restore. A partition that
 // cannot adopt its segments only tells the restore that it is not ready, while its node knows the cause.
 func (a *Actor) withUploadProblem(err error) error {
-	problems := a.ownHealth(a.options.UploadProblem.Load()).Problems
-	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
-		problems = append(problems, a.monitor.peers[node].Problems...)
-	}
-	for _, problem := range problems {
+	for _, problem := range a.nodeProblems(a.options.UploadProblem.Load()) {
 		if strings.Contains(problem, uploading) {
 			return fmt.Errorf("%w. Meanwhile %s", err, problem)
 		}
 	}
 	return err
+}
+
+// nodeProblems returns the problems of this node, and then those of the others.
+func (a *Actor) nodeProblems(upload *error) []string {
+	problems := a.ownHealth(upload).Problems
+	for _, peer := range kit.InOrder(a.monitor.peers) {
+		problems = append(problems, peer.Problems...)
+	}
+	return problems
 }
 
 // ownHealth returns the problems that other nodes cannot see by themselves.
@@ -256,8 +261,7 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	health.Damaged, health.Findings = m.DamagedChunks, m.Findings
 	if m.Newest != nil {
 		if health.Newest = m.Newest.Name; m.Newest.NotPruned != "" {
-			err := errors.New(m.Newest.NotPruned)
-			add("remove old backups", &err)
+			add("remove old backups", new(errors.New(m.Newest.NotPruned)))
 		}
 	}
 	return health
@@ -294,10 +298,7 @@ func (a *Actor) backupProblems(now time.Time) (problems []string) {
 // publish stores the current Health. It omits this node's upload problem, for which the status has its own
 // field.
 func (a *Actor) publish(c *kit.Context) {
-	problems := append(a.backupProblems(c.Now()), a.ownHealth(nil).Problems...)
-	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
-		problems = append(problems, a.monitor.peers[node].Problems...)
-	}
+	problems := append(a.backupProblems(c.Now()), a.nodeProblems(nil)...)
 	m := &a.monitor
 	health := &Health{
 		Newest: m.Newest, Problems: problems, Verification: m.Verification, Damaged: len(m.damage()) > 0,

@@ -98,11 +98,9 @@ type served struct {
 	err  error
 }
 
-func (m served) answer() {
+// Refuse sends the task's error to the other node, also if the actor has stopped.
+func (m served) Refuse(error) {
 	if m.err != nil {
 		m.call.Refuse(m.err)
 	}
 }
-
-// Refuse sends the task's error to the other node even though the actor has stopped.
-func (m served) Refuse(error) { m.answer() }

@@ -1,55 +1,49 @@
 package backup
 
 import (
+	"cmp"
 	"context"
-	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 )
 
-// work is the immutable input of a job's background task.
-type work struct {
-	node  *jobs.Node
-	actor kit.Address
-	job   uint64
-	Task
-
-	budget int64      // of a verification
-	known  jobs.State // when the job began
-}
-
-// start runs the job as a background task, which sends finished to the actor.
-func (w work) start(c *kit.Context, tasks *kit.BackgroundTasks, kept *atomic.Pointer[finished]) {
+// start runs a job as a background task, which sends finished to the actor. The task gets copies of what it
+// needs, since the actor goes on changing the job.
+func (a *Actor) start(c *kit.Context, j *job) {
+	node, self, known := a.options.Node, c.Self(), a.monitor.State
+	task, number, budget := j.Task, j.state.Job, cmp.Or(j.budget, jobs.AllBytes)
+	tell := func(step string, done, total int) { self.Tell(progressed{number, step, done, total}) }
 	var result any
 	var probe *probed
-	tasks.Go(c, func(ctx context.Context) (err error) {
-		if result, err = w.do(ctx); w.Kind == Verify { // The status has the result as soon as the command has.
+	a.tasks.Go(c, func(ctx context.Context) (err error) {
+		result, err = task.run(ctx, node, budget, tell)
+		if task.Kind == Verify { // The status has the result as soon as the command has.
 			probe = new(probed)
-			probe.state, probe.err = w.node.Probe(ctx, w.known)
+			probe.state, probe.err = node.Probe(ctx, known)
 		}
 		return err
 	}, func(err error) any {
 		if err != nil {
 			result = nil
 		}
-		message := finished{job: w.job, result: result, err: err, probe: probe}
-		kept.Store(&message)
+		message := finished{job: number, result: result, err: err, probe: probe}
+		j.result.Store(&message)
 		return message
 	})
 }
 
-func (w work) do(ctx context.Context) (any, error) {
-	tell := func(step string, done, total int) { w.actor.Tell(progressed{w.job, step, done, total}) }
-	switch w.Kind {
+// run carries out the task. The budget is that of a verification.
+func (t Task) run(ctx context.Context, node *jobs.Node, budget int64, tell jobs.Progress) (any, error) {
+	switch t.Kind {
 	case List:
-		return w.node.List(ctx)
+		return node.List(ctx)
 	case Restore:
-		return w.node.Restore(ctx, w.Options, tell)
+		return node.Restore(ctx, t.Options, tell)
 	case Verify:
-		return w.node.Verify(ctx, w.Options.Backup, w.budget, tell)
+		return node.Verify(ctx, t.Options.Backup, budget, tell)
 	case Orphans:
-		return w.node.Orphans(ctx, w.Digest, tell)
+		return node.Orphans(ctx, t.Digest, tell)
 	}
-	return w.node.Backup(ctx, tell)
+	return node.Backup(ctx, tell)
 }

@@ -33,9 +33,9 @@ func (p *Page) partitions(i *image.Image, isReporter bool) []line {
 			replica := local.Replica(one.Index)
 			l := p.options.Leaders.Newest(one.Group, replica, p.options.NodeID)
 			switch {
-			case l.Node == p.options.NodeID && replica != nil && p.alive(l.Node):
+			case l.Node == p.options.NodeID && replica != nil && p.options.Alive(l.Node):
 				lines = append(lines, led(topic.Name, one, replica, l))
-			case isReporter && (l.Node == partition.NoLeader || !p.alive(l.Node)):
+			case isReporter && (l.Node == partition.NoLeader || !p.options.Alive(l.Node)):
 				lines = append(lines, line{
 					topic: topic.Name, index: one.Index, leader: partition.NoLeader, replicas: len(one.Replicas),
 					minISR: 1, oldest: protocol.NoOffset, end: protocol.NoOffset,
@@ -144,7 +144,7 @@ func (p *Page) writeCluster(t *text, i *image.Image) {
 	alive := 0
 	t.family("kafka_broker_info", "1 for each broker that is alive, with the address that clients are told.")
 	for _, broker := range i.Brokers() {
-		if !p.alive(broker.ID) {
+		if !p.options.Alive(broker.ID) {
 			continue
 		}
 		alive++

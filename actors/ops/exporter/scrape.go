@@ -67,14 +67,12 @@ func (p *Page) Write(ctx context.Context, to io.Writer) error {
 // series.
 func (p *Page) isReporter(i *image.Image) bool {
 	for _, broker := range i.Brokers() {
-		if p.alive(broker.ID) {
+		if p.options.Alive(broker.ID) {
 			return broker.ID == p.options.NodeID
 		}
 	}
 	return false
 }
-
-func (p *Page) alive(node int32) bool { return p.options.Alive(node) }
 
 // groups returns a recent lagSnapshot. Only one scrape at a time builds a new snapshot.
 func (p *Page) groups(ctx context.Context) *lagSnapshot {

@@ -53,10 +53,8 @@ func (r *restore) noteOldEpochs() {
 			copies = append(copies, topic.Name)
 		}
 	}
-	if len(copies) > 0 {
-		r.note("These topics were restored or copied before. Restart their consumers that have read nothing since "+
-			"then, which may otherwise skip records: %s.", named(copies))
-	}
+	r.noteNames(copies, "These topics were restored or copied before. Restart their consumers that have "+
+		"read nothing since then, which may otherwise skip records: %s.")
 }
 
 // renames reports whether the topic gets another name.

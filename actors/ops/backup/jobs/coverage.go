@@ -22,15 +22,13 @@ func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
 	if n.Topics() != "compacted" {
 		return n.Topics() == "all"
 	}
-	return kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact ||
-		takesCuts(i) && kafkaconfig.Uploads(topic.Configs)
+	return n.isCompacted(i, topic) || takesCuts(i) && kafkaconfig.Uploads(topic.Configs)
 }
 
 // coversAsTail reports whether a topic is covered only because it is tiered.
 func (n *Node) coversAsTail(i *image.Image, topic *image.Topic) bool {
 	_, chosen := kafkaconfig.BackupChoice(topic.Configs)
-	return n.covers(i, topic) && !chosen && n.Topics() != "all" &&
-		!kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact
+	return n.covers(i, topic) && !chosen && n.Topics() != "all" && !n.isCompacted(i, topic)
 }
 
 // TopicCoverage says how recent the records of a topic in the bucket are.

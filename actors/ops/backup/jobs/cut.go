@@ -99,7 +99,7 @@ func (n *Node) cutTopics(i *image.Image) (topics []*image.Topic) {
 func (n *Node) limitCompaction(ctx context.Context, i *image.Image, lease time.Duration) {
 	limit, brokers := chunks.Limit{For: lease}, i.Brokers()
 	for _, topic := range n.cutTopics(i) {
-		if kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact {
+		if n.isCompacted(i, topic) {
 			limit.Topics = append(limit.Topics, manifest.TopicID(topic.ID))
 		}
 	}

@@ -62,7 +62,7 @@ type State struct {
 // if the newest backup is damaged; the state is then as far as it is known. It reads a known backup again
 // only after a verification.
 func (n *Node) Probe(ctx context.Context, known State) (State, error) {
-	ownership, err := n.Store.settled(n.Store.prefix.Confirm(ctx))
+	ownership, err := n.Store.acquire(ctx)
 	if errors.Is(err, archive.ErrEmpty) && known.Newest == nil {
 		return State{}, nil
 	}

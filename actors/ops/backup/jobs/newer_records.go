@@ -167,15 +167,11 @@ func (r *restore) noteCut() {
 			leftOut = append(leftOut, counted)
 		}
 	}
-	if len(restored) > 0 {
-		r.note("Tiered storage has records from after the backup, and they are restored: %s. --consistent leaves "+
-			"them out.", named(restored))
-	}
-	if len(leftOut) > 0 {
-		r.note("Tiered storage has records from after the backup, and they are left out for a consistent state: "+
-			"%s. They stay in the bucket. --newest restores them, also later with --topic NAME --as COPY and the "+
-			"same --backup.", named(leftOut))
-	}
+	r.noteNames(restored, "Tiered storage has records from after the backup, and they are restored: %s. "+
+		"--consistent leaves them out.")
+	r.noteNames(leftOut, "Tiered storage has records from after the backup, and they are left out for a "+
+		"consistent state: %s. They stay in the bucket. --newest restores them, also later with --topic NAME "+
+		"--as COPY and the same --backup.")
 	r.noteOutsideCut()
 	tiered := slices.ContainsFunc(r.report.Topics, func(t *Topic) bool { return t.NewerRestored })
 	torn := slices.ContainsFunc(r.inventories, func(v *inventory) bool { // An interrupted restore had --newest.
@@ -219,10 +215,8 @@ func (r *restore) noteOutsideCut() {
 			"after the backup: %s. They do not continue the backup, so they are left out and stay in the bucket. "+
 			"A newer backup or --backup none restores them.", named(later))
 	}
-	if len(leaderless) > 0 {
-		r.note("These partitions had no leader at the cut and get all their tiered records, so transactions may "+
-			"come back in part: %s.", named(leaderless))
-	}
+	r.noteNames(leaderless, "These partitions had no leader at the cut and get all their tiered records, "+
+		"so transactions may come back in part: %s.")
 	if len(backups) > 1 {
 		r.note("The topics come from different backups, so transactions may come back in part; " +
 			"--backup chooses one.")

@@ -34,7 +34,7 @@ type Orphan struct {
 // Orphans lists the orphans. With the digest of an earlier list it removes them, unless the list has changed:
 // an object that has arrived since must not go unseen.
 func (n *Node) Orphans(ctx context.Context, remove string, progress Progress) (*Orphans, error) {
-	ownership, err := n.Store.settled(n.Store.prefix.Confirm(ctx))
+	ownership, err := n.Store.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}

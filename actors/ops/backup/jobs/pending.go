@@ -67,9 +67,11 @@ func pendingOf(topic *image.Topic) (p pendingRestore, is bool) {
 func isPending(topic *image.Topic) bool { return topic.Configs[kafkaconfig.RestorePending] != "" }
 
 // Pending returns the names of the topics that are closed to clients until their restore is complete.
-func Pending(i *image.Image) (names []string) {
+func Pending(i *image.Image) []string { return topicNames(i, isPending) }
+
+func topicNames(i *image.Image, matches func(*image.Topic) bool) (names []string) {
 	for topic := range i.Topics() {
-		if isPending(topic) {
+		if matches(topic) {
 			names = append(names, topic.Name)
 		}
 	}

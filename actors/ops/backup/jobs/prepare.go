@@ -190,13 +190,8 @@ func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
 	return cmp.Or(begun, r.opts.Backup), nil
 }
 
-func userTopics(i *image.Image) (names []string) {
-	for topic := range i.Topics() {
-		if !topic.Internal() {
-			names = append(names, topic.Name)
-		}
-	}
-	return names
+func userTopics(i *image.Image) []string {
+	return topicNames(i, func(topic *image.Topic) bool { return !topic.Internal() })
 }
 
 // open reads the backup of a name, and tells the planner whether it is older than the newest that can be
@@ -235,13 +230,10 @@ func (r *restore) noteSettings(i *image.Image) {
 			other = append(other, name)
 		}
 	}
-	if len(other) > 0 {
-		r.note("These configs of all brokers are set here already, or not valid here, and stay as they are: %s.",
-			named(other))
-	}
-	if unusable := unusableACLs(r.backup); len(unusable) > 0 {
-		r.note("These ACLs come back as they were, but match no client; the status says why: %s.", named(unusable))
-	}
+	r.noteNames(other,
+		"These configs of all brokers are set here already, or not valid here, and stay as they are: %s.")
+	r.noteNames(unusableACLs(r.backup),
+		"These ACLs come back as they were, but match no client; the status says why: %s.")
 	if summary := r.report.Backup; summary != nil && !summary.Complete() {
 		r.note("Some partitions or groups did not answer when the backup was made, so it may have older offsets " +
 			"for them, or none.")
@@ -261,8 +253,6 @@ func (r *restore) noteExpired(layers kafkaconfig.Layers) {
 			names = append(names, v.topic.Name)
 		}
 	}
-	if len(names) > 0 {
-		r.note("These topics have records older than their retention.ms, which go soon after the restore unless "+
-			"it is raised: %s.", named(slices.Compact(names)))
-	}
+	r.noteNames(slices.Compact(names), "These topics have records older than their retention.ms, which go "+
+		"soon after the restore unless it is raised: %s.")
 }

@@ -283,3 +283,10 @@ func (r *restore) earlier(ctx context.Context) (*Report, error) {
 func (r *restore) note(format string, values ...any) {
 	r.report.Notes = append(r.report.Notes, fmt.Sprintf(format, values...))
 }
+
+// noteNames adds a sentence about some names, unless there are none. The format has one %s for them.
+func (r *restore) noteNames(names []string, format string) {
+	if len(names) > 0 {
+		r.note(format, named(names))
+	}
+}

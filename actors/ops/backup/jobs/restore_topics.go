@@ -69,10 +69,7 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 
 // planTopic adds a topic to the report, from the best of its versions.
 func (r *restore) planTopic(ctx context.Context, i *image.Image, name string, versions []*version) error {
-	target := name
-	if r.opts.As != "" {
-		target = r.opts.As
-	}
+	target := cmp.Or(r.opts.As, name)
 	if reason := image.InvalidTopicName(target); reason != "" || image.IsInternal(target) {
 		return fmt.Errorf("%q cannot be the name of a restored topic: %s", target,
 			cmp.Or(reason, "it is that of an internal topic"))

@@ -214,11 +214,7 @@ func (s *Store) put(
 // acquire checks that this cluster owns the bucket and is not partially restored. A backup of a partially
 // restored cluster would become the newest backup while lacking data. Only Node.claim takes an empty prefix.
 func (s *Store) acquire(ctx context.Context) (archive.Ownership, error) {
-	return s.settled(s.prefix.Confirm(ctx))
-}
-
-// settled returns its arguments, with an error if the restore of the bucket's owner is incomplete.
-func (s *Store) settled(ownership archive.Ownership, err error) (archive.Ownership, error) {
+	ownership, err := s.prefix.Confirm(ctx)
 	if err == nil && !ownership.Settled {
 		err = s.errUnsettled()
 	}
