@@ -104,8 +104,8 @@ type running struct {
 
 // reader has the connections for the last source that api.Read has named.
 type reader struct {
-	source      string
-	connections site.Connections
+	key string // see sourceOf
+	site.Source
 }
 
 // Spec returns how to spawn the actor.
@@ -114,7 +114,7 @@ func Spec(options Options) kit.Spec {
 		New: func() kit.Actor {
 			return &Actor{
 				options: options, local: site.Local{Env: options.Board.Env}, mirrors: map[string]*running{},
-				chunks: chunks.NewLeader(options.Board.Env, nil),
+				chunks: chunks.NewLeader(options.Board.Env, nil), driver: driver{busy: map[*partition.Replica]bool{}},
 			}
 		},
 		Log:  &options.Log,
@@ -147,7 +147,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case kit.Stopped:
-		a.reader.close()
+		a.reader.Close()
 		a.tasks.End()
 	}
 }
@@ -269,18 +269,12 @@ func (a *Actor) begin(c *kit.Context, request any, respond func(any, error)) {
 		Links: a.options.Links, Log: &a.options.Log,
 	}
 	if read, is := request.(api.Read); is {
-		if source := sourceOf(&read.Mirror); a.reader.connections == nil || a.reader.source != source {
-			a.reader.close() // A read of another source that is still open fails, and is repeated.
-			a.reader = reader{source, a.options.Connector.ConnectToSource(read.Mirror)}
+		if key := sourceOf(&read.Mirror); a.reader.Connections == nil || a.reader.key != key {
+			a.reader.Close() // A read of another source that is still open fails, and is repeated.
+			a.reader = reader{key, site.Source{Connections: a.options.Connector.ConnectToSource(read.Mirror)}}
 		}
-		options.Reader = a.reader.connections
+		options.Reader = a.reader.Connections
 	}
 	a.operations, a.spawned = a.operations+1, a.spawned+1
 	c.Spawn(operationPrefix+strconv.Itoa(a.spawned), operation.Spec(options))
-}
-
-func (r reader) close() {
-	if r.connections != nil {
-		r.connections.Close()
-	}
 }

@@ -63,9 +63,6 @@ func (a *Actor) approach(c *kit.Context, current *image.Image, topic *image.Topi
 		Target: *target, Partition: replica.Partition, BaseTerm: assigned.BaseTerm,
 		SourceEnd: known.SourceEnd(), CurrentAt: known.CurrentAt(), Now: c.Now().UnixMilli(),
 	}
-	if a.driver.busy == nil {
-		a.driver.busy = map[*partition.Replica]bool{}
-	}
 	a.driver.token++
 	a.driver.busy[replica] = true
 	a.driver.open.Add(a.driver.token, replica, c.Now().Add(proposalTimeout))

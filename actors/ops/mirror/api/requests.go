@@ -194,3 +194,11 @@ type Describe struct{ Name string }
 
 // Few names some of many things.
 func Few(names []string) string { return spelling.List(names, ", ", 3) }
+
+// AppendNote adds a sentence that ends with a few of the names, unless there are none.
+func AppendNote(notes []string, beginning string, names []string) []string {
+	if len(names) == 0 {
+		return notes
+	}
+	return append(notes, beginning+Few(names)+".")
+}

@@ -71,10 +71,8 @@ func (a *addition) planReturn(*kit.Context) error {
 			own[topic.Name] = true
 		}
 	}
-	if len(own) > 0 {
-		a.plan.Notes = append(a.plan.Notes, "The source lacks these topics, which stay writable here: "+
-			api.Few(slices.Sorted(maps.Keys(own)))+".")
-	}
+	a.plan.Notes = api.AppendNote(a.plan.Notes, "The source lacks these topics, which stay writable here: ",
+		slices.Sorted(maps.Keys(own)))
 	revocations := syncer.NewRevocations(a.local, &a.plan.Mirror, a.probe.copied)
 	if a.begins(api.Users) && a.probe.logins != nil {
 		revocations.AddLogins(a.probe.logins.Logins)

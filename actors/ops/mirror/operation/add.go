@@ -294,10 +294,8 @@ func (a *addition) returnOffsets(c *kit.Context, done steps.Done) {
 		return
 	}
 	returned.Apply(a.local, a.source, a.probe.survey.Brokers)(c, func(c *kit.Context, err error) {
-		if len(returned.Kept) > 0 {
-			a.plan.Notes = append(a.plan.Notes, "These groups keep offsets that the other cluster lacks; delete "+
-				"them here unless they are to go on from those: "+api.Few(returned.Kept)+".")
-		}
+		a.plan.Notes = api.AppendNote(a.plan.Notes, "These groups keep offsets that the other cluster lacks; "+
+			"delete them here unless they are to go on from those: ", returned.Kept)
 		done(c, err)
 	})
 }

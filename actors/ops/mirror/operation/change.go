@@ -216,12 +216,9 @@ func (w *change) check(c *kit.Context, done steps.Done) {
 	following := rules.Filter(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
 	w.source = site.Open(c, w.options.Connector, w.mirror)
 	check := syncer.CheckPromotion(w.local, w.source, w.mirror, following, &w.request)
-	check(c, func(c *kit.Context, err error) {
-		if err != nil {
-			err = fmt.Errorf("a promotion would wait: %w", site.Explain(err))
-		}
-		done(c, err)
-	})
+	steps.Catch(check, func(err error) error {
+		return fmt.Errorf("a promotion would wait: %w", site.Explain(err))
+	})(c, done)
 }
 
 // release makes topics writable as they are. For the whole mirror it first ends the mirror, after which the

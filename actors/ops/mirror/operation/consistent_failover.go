@@ -68,29 +68,22 @@ func (w *change) newReturnToCut() (*returnToCut, error) {
 // consistently returns the step that takes the topics back to the cut as far as the request asks for, and
 // then runs another step if they are there.
 func (w *change) consistently(then steps.Step) steps.Step {
-	explain := func(step steps.Step) steps.Step {
-		return func(c *kit.Context, done steps.Done) {
-			step(c, func(c *kit.Context, err error) { done(c, errNoCut(err)) })
-		}
-	}
 	r, err := w.newReturnToCut()
 	switch {
 	case err != nil:
-		return steps.Now(func(*kit.Context) error { return errNoCut(err) })
+		return steps.Fail(errNoCut(err))
 	case r == nil:
 		return then
 	}
 	plan := steps.InOrder(r.checkLogs, r.truncations.planExactly(), steps.Now(r.describe))
-	check := steps.InOrder(explain(plan), r.rewind.Check(w.local), steps.Now(r.checkBusy))
+	check := steps.InOrder(steps.Catch(plan, errNoCut), r.rewind.Check(w.local), steps.Now(r.checkBusy))
 	switch request := &w.request; {
 	case request.DryRun:
 		return check
 	case request.Action == api.Freeze:
 		return steps.InOrder(check, r.freezeAll, check)
 	case (!request.Drill || request.CutAt != 0) && request.CutAt != r.cut.At:
-		return steps.Now(func(*kit.Context) error {
-			return errors.New("the mirror has another cut by now; repeat the command")
-		})
+		return steps.Fail(errors.New("the mirror has another cut by now; repeat the command"))
 	}
 	// The groups go back first, so that an interruption leaves none of them ahead of its output.
 	rewind := steps.InOrder(r.rewind.Apply(w.local, false), steps.Now(r.checkBusy))
@@ -119,9 +112,6 @@ func (w *change) checkOpenedAtCut() error {
 }
 
 func errNoCut(err error) error {
-	if err == nil {
-		return nil
-	}
 	return fmt.Errorf("there is no consistent cut to go back to: %w. Without --consistent, the topics are "+
 		"opened as they are", err)
 }

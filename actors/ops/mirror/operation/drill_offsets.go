@@ -70,7 +70,7 @@ func (w *change) storeOffsets(topics []*image.Topic, groups site.Groups) steps.S
 func (w *change) store(key string, groups []cuts.Group) steps.Step {
 	value, err := cuts.Encode(&cuts.Cut{Groups: groups})
 	if err != nil {
-		return steps.Now(func(*kit.Context) error { return fmt.Errorf("the drill is too large: %w", err) })
+		return steps.Fail(fmt.Errorf("the drill is too large: %w", err))
 	}
 	return syncer.Store(w.local, cuts.DrillKey(w.mirror.Name, key), value)
 }

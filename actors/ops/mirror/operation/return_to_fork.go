@@ -114,10 +114,8 @@ func (a *addition) truncate(adoptions map[string]api.Adoption) steps.Step {
 				return nil
 			}))(c, done)
 		}), goBack, all.each((*truncation).apply), goBack, steps.Now(func(*kit.Context) error {
-			if len(rewind.Busy) > 0 {
-				a.plan.Notes = append(a.plan.Notes, "These groups have members here, and keep offsets beyond the fork; "+
-					"stop them, and reset their offsets: "+api.Few(rewind.Busy)+".")
-			}
+			a.plan.Notes = api.AppendNote(a.plan.Notes, "These groups have members here, and keep offsets "+
+				"beyond the fork; stop them, and reset their offsets: ", rewind.Busy)
 			return nil
 		}))(c, done)
 	}

@@ -91,7 +91,7 @@ func (l Local) ChangeMirror(name string, edit func(*image.Mirror) bool) steps.St
 // reports whether it has changed anything.
 func (l Local) ChangeCopies(topics []*image.Topic, edit func(*image.Topic, *image.Copy) bool) steps.Step {
 	return steps.Each(topics, Parallel, func(c *kit.Context, known *image.Topic, done steps.Done) {
-		l.Change(func(i *image.Image) (any, error) {
+		change := l.Change(func(i *image.Image) (any, error) {
 			topic := i.TopicByID(known.ID)
 			if topic == nil {
 				return nil, nil
@@ -100,12 +100,8 @@ func (l Local) ChangeCopies(topics []*image.Topic, edit func(*image.Topic, *imag
 				return controller.SetCopy(topic.Name, state), nil
 			}
 			return nil, nil
-		})(c, func(c *kit.Context, err error) {
-			if err != nil {
-				err = fmt.Errorf("topic %s: %w", known.Name, err)
-			}
-			done(c, err)
 		})
+		steps.Catch(change, func(err error) error { return fmt.Errorf("topic %s: %w", known.Name, err) })(c, done)
 	})
 }
 

@@ -81,12 +81,7 @@ func (s Source) CheckCluster(id string) error {
 }
 
 // ClusterOf returns the cluster id of a response.
-func ClusterOf(response *kmsg.MetadataResponse) string {
-	if response.ClusterID == nil {
-		return ""
-	}
-	return *response.ClusterID
-}
+func ClusterOf(response *kmsg.MetadataResponse) string { return *cmp.Or(response.ClusterID, new("")) }
 
 // Survey is the source at one moment.
 type Survey struct {

@@ -71,6 +71,21 @@ func Now(do func(*kit.Context) error) Step {
 	return func(c *kit.Context, done Done) { done(c, do(c)) }
 }
 
+// Fail returns a step that ends with an error at once.
+func Fail(err error) Step { return Now(func(*kit.Context) error { return err }) }
+
+// Catch returns a step that runs another, and if that fails, ends with what handle makes of the error.
+func Catch(step Step, handle func(error) error) Step {
+	return func(c *kit.Context, done Done) {
+		step(c, func(c *kit.Context, err error) {
+			if err != nil {
+				err = handle(err)
+			}
+			done(c, err)
+		})
+	}
+}
+
 // recheckInterval is how long a reply is late if the message that announces it is lost.
 const recheckInterval = 2 * time.Second
 

@@ -53,10 +53,7 @@ func (r *round) syncACLs(c *kit.Context, done steps.Done) {
 // applyACLs needs the groups of this cluster if a topic is promoted. They are nil if they are unknown.
 func (r *round) applyACLs(c *kit.Context, there []rules.ACL, groups site.Groups, done steps.Done) {
 	current := r.local.Image()
-	var here []rules.ACL
-	for binding := range current.ACLs().All() {
-		here = append(here, rules.ACLOf(binding))
-	}
+	here := aclsOf(current)
 	moved := r.movedApplications(here, groups)
 	stored, mirrors := image.MirroredAccess(current), image.Mirrors(current)
 	comparison := rules.ACLComparison{
@@ -101,6 +98,13 @@ func (r *round) applyACLs(c *kit.Context, there []rules.ACL, groups site.Groups,
 	steps.InOrder(all...)(c, done)
 }
 
+func aclsOf(i *image.Image) (all []rules.ACL) {
+	for binding := range i.ACLs().All() {
+		all = append(all, rules.ACLOf(binding))
+	}
+	return all
+}
+
 func (r *round) originOf(rule rules.ACL, stored image.Configs, mirrors []image.Mirror) rules.Origin {
 	own := stored[recordName(r.mirror.Name, aclKind, rule)]
 	switch {
@@ -127,9 +131,7 @@ func (r *round) reportACLs(plan *rules.ACLPlan) {
 	for _, rule := range plan.Foreign {
 		foreign = append(foreign, fmt.Sprintf("%q", rule))
 	}
-	if len(foreign) > 0 {
-		r.notes = append(r.notes, "Only this cluster has the ACLs "+api.Few(foreign)+".")
-	}
+	r.notes = api.AppendNote(r.notes, "Only this cluster has the ACLs ", foreign)
 }
 
 func aclRequest(removes bool, all []rules.ACL) any {
@@ -152,14 +154,10 @@ func aclRequest(removes bool, all []rules.ACL) any {
 // cluster or of the source name, and those that the source lists.
 func WithoutLogin(local site.Local, there []rules.ACL, listed []string) (names []string) {
 	current, named := local.Image(), map[string]bool{}
-	there = slices.Clip(there)
-	for binding := range current.ACLs().All() {
-		there = append(there, rules.ACLOf(binding))
-	}
 	for _, name := range listed {
 		named[acl.UserPrefix+name] = true
 	}
-	for _, rule := range there {
+	for _, rule := range slices.Concat(there, aclsOf(current)) {
 		named[rule.Principal] = named[rule.Principal] || rule.Allows() && !rule.NamesGroup()
 	}
 	for principal, allowed := range kit.InOrder(named) {

@@ -87,11 +87,7 @@ func ForgetCut(local site.Local, mirror string) steps.Step { return Store(local,
 
 // ForgetDrill returns the step after which a mirror has no stored offsets from before a drill.
 func ForgetDrill(local site.Local, mirror string) steps.Step {
-	return func(c *kit.Context, done steps.Done) {
-		changes := ownership{}
-		changes.forgetOthers(image.MirroredAccess(local.Image()), cuts.DrillKey(mirror, ""), nil)
-		changes.save(local)(c, done)
-	}
+	return forgetAll(local, cuts.DrillKey(mirror, ""))
 }
 
 // Store returns the step that sets a record of image.MirroredAccess, or with "" removes it.

@@ -98,11 +98,7 @@ func (g *groupSync) applyGroupConfigs(there map[string]map[string]string) steps.
 	maps.DeleteFunc(records, func(name, value string) bool { return stored[name] == value })
 	return steps.InOrder(records.save(g.local),
 		steps.Each(requests, site.Parallel, func(c *kit.Context, request controller.AlterConfig, done steps.Done) {
-			g.local.Submit(request)(c, func(c *kit.Context, err error) {
-				if err != nil {
-					err = fmt.Errorf("group %s: %w", request.Group, err)
-				}
-				done(c, err)
-			})
+			explain := func(err error) error { return fmt.Errorf("group %s: %w", request.Group, err) }
+			steps.Catch(g.local.Submit(request), explain)(c, done)
 		}))
 }

@@ -58,14 +58,6 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 			g.mirrored[topic.Name] = topic
 		}
 	}
-	tolerate := func(step steps.Step) steps.Step {
-		return func(c *kit.Context, done steps.Done) {
-			step(c, func(c *kit.Context, err error) {
-				g.failure = cmp.Or(g.failure, err)
-				done(c, nil)
-			})
-		}
-	}
 	g.failure = r.survey.Coordinators.Err
 	current := r.local.Image()
 	for _, source := range r.sourcesOf(image.MirroredTopics(current, r.mirror.Name)) {
@@ -78,7 +70,7 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 		list = r.source.ListAll(r.sourceHasGroups, g.there)
 	}
 	steps.InOrder(
-		r.local.Groups(g.here), tolerate(list), g.findUnlisted,
+		r.local.Groups(g.here), steps.Catch(list, g.tolerate), g.findUnlisted,
 		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there, len(r.promoting) > 0)(c, done) },
 		steps.Now(g.plan), g.holdBack,
 		func(c *kit.Context, done steps.Done) { steps.Each(g.changes, site.Parallel, g.apply)(c, done) },
@@ -87,6 +79,12 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 		r.sourceHasGroups = r.sourceHasGroups || len(g.there) > 0
 		done(c, cmp.Or(err, g.failure))
 	})
+}
+
+// tolerate keeps the first failure for the end of the round, and lets the work go on.
+func (g *groupSync) tolerate(err error) error {
+	g.failure = cmp.Or(g.failure, err)
+	return nil
 }
 
 // findUnlisted asks by name for the groups whose offsets were copied before, since a list also lacks the
@@ -135,13 +133,9 @@ func (g *groupSync) plan(*kit.Context) error {
 			g.changes = append(g.changes, change)
 		}
 	}
-	if len(active) > 0 {
-		g.notes = append(g.notes, "These groups are in use here, and keep their offsets: "+api.Few(active)+".")
-	}
-	if len(passed) > 0 {
-		g.notes = append(g.notes, "These groups are further here than at the source, and keep their offsets "+
-			"until you delete them here: "+api.Few(passed)+".")
-	}
+	g.notes = api.AppendNote(g.notes, "These groups are in use here, and keep their offsets: ", active)
+	g.notes = api.AppendNote(g.notes, "These groups are further here than at the source, and keep their "+
+		"offsets until you delete them here: ", passed)
 	return nil
 }
 
@@ -209,10 +203,7 @@ func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
 		}
 	}
 	change.remove = rules.Filter(change.remove, follows)
-	sendChange(g.local, change)(c, func(c *kit.Context, err error) {
-		g.failure = cmp.Or(g.failure, err)
-		done(c, nil)
-	})
+	steps.Catch(sendChange(g.local, change), g.tolerate)(c, done)
 }
 
 func deletionOf(change groupChange) *kmsg.OffsetDeleteRequest {

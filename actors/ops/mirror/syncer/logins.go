@@ -111,9 +111,7 @@ func (r *round) applyLogins(c *kit.Context, source image.Logins, done steps.Done
 	current := r.local.Image()
 	here := localLogins(r.local, current, r.mirror.Name)
 	plan := planLogins(&r.mirror, loginsOf(r.mirror.Name, source), here, image.MirroredAccess(current))
-	if len(plan.own) > 0 {
-		r.notes = append(r.notes, "This cluster keeps its own values for "+api.Few(plan.own)+".")
-	}
+	r.notes = api.AppendNote(r.notes, "This cluster keeps its own values for ", plan.own)
 	submit := func(c *kit.Context, request any, done steps.Done) { r.local.Submit(request)(c, done) }
 	change := steps.Each(plan.requests, 1, submit)
 	steps.InOrder(plan.before.save(r.local), change, plan.after.save(r.local))(c, done)

@@ -76,10 +76,13 @@ func (changes ownership) save(local site.Local) steps.Step {
 }
 
 // Disown returns the step after which the ACLs and users that a mirror has copied are this cluster's own.
-func Disown(local site.Local, mirror string) steps.Step {
+func Disown(local site.Local, mirror string) steps.Step { return forgetAll(local, mirror+"/") }
+
+// forgetAll returns the step that removes the records under a prefix.
+func forgetAll(local site.Local, prefix string) steps.Step {
 	return func(c *kit.Context, done steps.Done) {
 		changes := ownership{}
-		changes.forgetOthers(image.MirroredAccess(local.Image()), mirror+"/", nil)
+		changes.forgetOthers(image.MirroredAccess(local.Image()), prefix, nil)
 		changes.save(local)(c, done)
 	}
 }

@@ -48,10 +48,7 @@ func (r *Revocations) AddLogins(source image.Logins) {
 
 // AddACLs compares the ACLs of the selected topics.
 func (r *Revocations) AddACLs(there []rules.ACL) {
-	var here []rules.ACL
-	for binding := range r.local.Image().ACLs().All() {
-		here = append(here, rules.ACLOf(binding))
-	}
+	here := aclsOf(r.local.Image())
 	for _, rule := range rules.Filter(rules.Without(here, there), api.SelectionOf(r.mirror).SelectsACL) {
 		what := fmt.Sprintf("the ACL %q", rule)
 		if name := recordName(r.mirror.Name, aclKind, rule); r.copied[name] {
@@ -77,14 +74,10 @@ func (r *Revocations) AddGroupConfigs() {
 
 // Notes says what is deleted, and what stays although the source lacks it.
 func (r *Revocations) Notes() (notes []string) {
-	few := func(all []string) string { return api.Few(slices.Compact(slices.Sorted(slices.Values(all)))) }
-	if len(r.deleted) > 0 {
-		notes = append(notes, "Deleted at the source since the switch, and so here too: "+few(r.deleted)+".")
-	}
-	if len(r.kept) > 0 {
-		notes = append(notes, "Only this cluster has, and keeps: "+few(r.kept)+".")
-	}
-	return notes
+	distinct := func(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
+	notes = api.AppendNote(notes, "Deleted at the source since the switch, and so here too: ",
+		distinct(r.deleted))
+	return api.AppendNote(notes, "Only this cluster has, and keeps: ", distinct(r.kept))
 }
 
 // Save is the step that records the revoked ones as copies, which the mirror then removes.

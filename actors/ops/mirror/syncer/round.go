@@ -108,20 +108,17 @@ func (o off) Error() string { return string(o) }
 
 // part returns a step that records the outcome of another, and never fails.
 func (r *round) part(name string, step steps.Step) steps.Step {
+	switch {
+	case !api.Copies(&r.mirror, name):
+		step = steps.Fail(off("--without " + name))
+	case r.mirror.Ended && (name == api.ACLs || name == api.Users):
+		step = steps.Fail(off("the mirror has ended"))
+	}
 	return func(c *kit.Context, done steps.Done) {
-		switch {
-		case !api.Copies(&r.mirror, name):
-			r.record(name, off("--without "+name))
-		case r.mirror.Ended && (name == api.ACLs || name == api.Users):
-			r.record(name, off("the mirror has ended"))
-		default:
-			step(c, func(c *kit.Context, err error) {
-				r.record(name, err)
-				done(c, nil)
-			})
-			return
-		}
-		done(c, nil)
+		step(c, func(c *kit.Context, err error) {
+			r.record(name, err)
+			done(c, nil)
+		})
 	}
 }
 
