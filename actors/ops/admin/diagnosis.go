@@ -320,3 +320,42 @@ func nodeList(ids []int32) string {
 	}
 	return "nodes " + strings.Join(texts, ", ")
 }
+
+// OfflineDiskKey begins the keys of the alarms about further disks that have failed or hang.
+const OfflineDiskKey = ReportedKey + "disk-offline/"
+
+// findOfflineDisks adds the offline disks of a node, and returns them as the causes of its offline replicas.
+func (d *diagnosis) findOfflineDisks(f Findings) (causes []*Alarm) {
+	for _, reported := range f.Alarms {
+		if strings.HasPrefix(reported.Key, OfflineDiskKey) && reported.Cost.rank() >= 0 {
+			reported.Consequences = slices.Clone(reported.Consequences)
+			causes = append(causes, d.add(reported))
+		}
+	}
+	return causes
+}
+
+// LastLoss returns the id of the newest report of loss, or 0 if there is none.
+func (s *Status) LastLoss() uint64 {
+	if len(s.Losses) == 0 {
+		return 0
+	}
+	return s.Losses[len(s.Losses)-1].ID
+}
+
+// LossReports returns a sentence for each report of loss.
+func (s *Status) LossReports() (texts []string) {
+	if s.LossesOmitted > 0 {
+		texts = append(texts, counted(s.LossesOmitted, "earlier report is", "earlier reports are")+" not kept")
+	}
+	for _, loss := range s.Losses {
+		texts = append(texts, fmt.Sprintf("report %d: %s", loss.ID, loss.Text))
+	}
+	return texts
+}
+
+func (d *diagnosis) findLosses() {
+	if reports := d.status.LossReports(); len(reports) > 0 {
+		d.add(AlarmOf(events.DataLoss).Saying(ReportedKey+"loss", "data may have been lost")).Consequences = reports
+	}
+}
