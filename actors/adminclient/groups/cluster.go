@@ -76,7 +76,7 @@ func (c *cluster) listed(shards []kgo.ResponseShard) ([]*Group, error) {
 	if !answered && c.unlisted != nil {
 		return nil, c.unlisted
 	}
-	sortByName(found)
+	slices.SortFunc(found, func(a, b *Group) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(found, func(a, b *Group) bool { return a.Name == b.Name }), nil
 }
 

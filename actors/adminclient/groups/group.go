@@ -2,9 +2,7 @@ package groups
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 )
@@ -69,10 +67,6 @@ type Position struct {
 	first      int64 // the offset of the next record, if measureTimeLag has found it
 }
 
-func sortByName(groups []*Group) {
-	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.Name, b.Name) })
-}
-
 // Name returns the instance id of a static member, and otherwise the member id.
 func (m Member) Name() string { return cmp.Or(m.Instance, m.ID) }
 
@@ -86,23 +80,6 @@ func sortedAssignment(set kadm.TopicsSet) map[string][]int32 {
 		slices.Sort(partitions[topic])
 	}
 	return partitions
-}
-
-// ranges formats sorted partition numbers as ranges: 0-3,7.
-func ranges(sorted []int32) string {
-	var parts []string
-	for first := 0; first < len(sorted); {
-		last := first
-		for last+1 < len(sorted) && sorted[last+1] == sorted[last]+1 {
-			last++
-		}
-		part := fmt.Sprint(sorted[first])
-		if last > first {
-			part = fmt.Sprintf("%d-%d", sorted[first], sorted[last])
-		}
-		parts, first = append(parts, part), last+1
-	}
-	return strings.Join(parts, ",")
 }
 
 // topics returns the topics that the group has positions in or subscribes to, sorted.

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/internal/logreader"
 )
 
@@ -46,7 +47,7 @@ func TestPartitionsAsRanges(t *testing.T) {
 			t.Errorf("%q: got %+v, want an error", text, got)
 		}
 	}
-	if got := ranges([]int32{0, 1, 2, 5, 7, 8}); got != "0-2,5,7-8" {
+	if got := show.Ranges([]int32{0, 1, 2, 5, 7, 8}, ","); got != "0-2,5,7-8" {
 		t.Errorf("got %s", got)
 	}
 }

@@ -169,12 +169,7 @@ func (l *List) read(c *cluster, toDescribe func([]*Group) []*Group) ([]*Group, e
 	return groups, c.diagnose(groups)
 }
 
-func count(known *int64) show.Cell {
-	if known == nil {
-		return show.Right(unknown)
-	}
-	return show.Right(show.Count(*known))
-}
+func count(known *int64) show.Cell { return show.Optional(known, show.Count, unknown) }
 
 func (g *Group) lag(p *show.Printer) show.Cell {
 	if g.LagAtLeast {
@@ -198,12 +193,7 @@ func (g *Group) behind(p *show.Printer) show.Cell {
 	return seconds(g.TimeLag)
 }
 
-func seconds(known *float64) show.Cell {
-	if known == nil {
-		return show.Right(unknown)
-	}
-	return show.Right(length(*known))
-}
+func seconds(known *float64) show.Cell { return show.Optional(known, length, unknown) }
 
 func length(seconds float64) string {
 	if seconds == 0 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 )
 
 // Seek resets the offsets of a group that has no members.
@@ -73,6 +74,23 @@ func (k *Seek) prepare(s *ops.Session) (*cluster, *Group, []Move, error) {
 	moves, err := c.plan(g, to, selections)
 	c.noteBlockedMoves(moves)
 	return c, g, moves, err
+}
+
+// noteBlockedMoves warns of the moves to offsets at which read_committed consumers have to wait.
+func (c *cluster) noteBlockedMoves(moves []Move) {
+	partitions := map[string][]int32{}
+	for _, move := range moves {
+		partitions[move.Topic] = append(partitions[move.Topic], move.Partition)
+	}
+	found := transactions.FindBlocked(c.session, c.client, partitions)
+	var blocked []transactions.Blocked
+	for _, move := range moves {
+		if b := found.At(move.Topic, move.Partition); b != nil && move.Then >= b.LastStable {
+			blocked = append(blocked, *b)
+		}
+	}
+	transactions.Note(c.session, blocked, "Moving the group does not get it past the transaction: it gets no "+
+		"committed records until that ends, and skips those before its new offset.")
 }
 
 // Run shows the moves and makes them.
@@ -170,16 +188,14 @@ func (c *cluster) commit(g *Group, moves []Move) error {
 	for _, one := range moves {
 		offsets.Add(kadm.Offset{Topic: one.Topic, Partition: one.Partition, At: one.Then, LeaderEpoch: -1})
 	}
+	var answers interface{ Error() error }
 	var err error
 	if g.Type == shareType {
-		err = c.alterShares(g.Name, offsets)
+		answers, err = c.admin.AlterShareGroupOffsets(c.ctx, g.Name, offsets)
 	} else {
-		var answers kadm.OffsetResponses
-		if answers, err = c.admin.CommitOffsets(c.ctx, g.Name, offsets); err == nil {
-			err = answers.Error()
-		}
+		answers, err = c.admin.CommitOffsets(c.ctx, g.Name, offsets)
 	}
-	switch {
+	switch err := cmp.Or(err, answers.Error()); {
 	case errors.Is(err, kerr.UnknownMemberID), errors.Is(err, kerr.IllegalGeneration),
 		errors.Is(err, kerr.NonEmptyGroup), errors.Is(err, kerr.StaleMemberEpoch),
 		errors.Is(err, kerr.RebalanceInProgress):
@@ -191,12 +207,4 @@ func (c *cluster) commit(g *Group, moves []Move) error {
 	c.session.Note("moved group %s in %s", show.Text(g.Name),
 		show.Counted(len(moves), "partition", "partitions"))
 	return nil
-}
-
-func (c *cluster) alterShares(name string, offsets kadm.Offsets) error {
-	answers, err := c.admin.AlterShareGroupOffsets(c.ctx, name, offsets)
-	if err != nil {
-		return err
-	}
-	return answers.Error()
 }

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -159,10 +160,7 @@ func (c *cluster) offsetResolver(
 		}, nil
 	case toTimestamp:
 		found, err := c.admin.ListOffsetsAfterMilli(c.ctx, to.moment.UnixMilli(), topicsOf(selections)...)
-		if err != nil {
-			return nil, fmt.Errorf("looking for records of that time: %w", err)
-		}
-		if err := found.Error(); err != nil {
+		if err := cmp.Or(err, found.Error()); err != nil {
 			return nil, fmt.Errorf("looking for records of that time: %w", err)
 		}
 		return func(p *Position) (int64, bool) {

@@ -73,21 +73,18 @@ func (g *Group) print(s *ops.Session) error {
 	}
 	table := s.Table("TOPIC", "PARTITION", "POSITION", "END", "LAG", "BEHIND", "MEMBER")
 	for _, one := range g.Positions {
-		position, member := show.Right(none), none
+		position := show.Right(none)
 		if one.Offset != nil {
 			position = show.Right(fmt.Sprint(*one.Offset))
 		} else if one.failed {
 			position = show.Right(unknown)
-		}
-		if one.Member != "" {
-			member = one.Member
 		}
 		end := show.Right(unknown)
 		if one.End != nil {
 			end = show.Right(fmt.Sprint(*one.End))
 		}
 		lag := markedLag(s.Printer, one.Lag, one.NothingToRead)
-		table.Row(one.Topic, one.Partition, position, end, lag, seconds(one.TimeLag), member)
+		table.Row(one.Topic, one.Partition, position, end, lag, seconds(one.TimeLag), cmp.Or(one.Member, none))
 	}
 	return table.End()
 }
@@ -147,7 +144,7 @@ func (g *Group) sentence(p *show.Printer) string {
 func (m Member) Assignment() string {
 	var parts []string
 	for _, topic := range slices.Sorted(maps.Keys(m.Partitions)) {
-		parts = append(parts, topic+" "+ranges(m.Partitions[topic]))
+		parts = append(parts, topic+" "+show.Ranges(m.Partitions[topic], ","))
 	}
 	return strings.Join(parts, "; ")
 }

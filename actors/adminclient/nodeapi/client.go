@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -198,6 +199,13 @@ func (a *Client) Clients(ctx context.Context) (clients admin.Clients, err error)
 func (a *Client) Config(ctx context.Context) (settings admin.NodeConfig, err error) {
 	err = a.Read(ctx, "/admin/config", &settings)
 	return settings, err
+}
+
+// Events asks for the events of all nodes.
+func (a *Client) Events(ctx context.Context, query events.Query) (report events.Report, err error) {
+	path := "/admin/events?" + admin.EventParameters(query).Encode()
+	err = a.callJSON(ctx, changeTimeout, http.MethodGet, path, nil, &report)
+	return report, err
 }
 
 // KillClients closes the selected connections of the node, and returns them.

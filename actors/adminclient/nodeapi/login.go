@@ -30,11 +30,13 @@ func (a *Client) LogIn(authorization func() (string, error), preemptive bool) {
 // names, since DNS could return another address when the connection is made.
 func IsConfidential(base string) bool {
 	at, err := url.Parse(base)
-	if err != nil {
-		return false
-	}
-	ip := net.ParseIP(at.Hostname())
-	if at.Scheme == "https" || strings.EqualFold(at.Hostname(), "localhost") || ip.IsLoopback() {
+	return err == nil && (at.Scheme == "https" || IsLocal(at.Hostname()))
+}
+
+// IsLocal reports whether a host is localhost or an IP address of this machine. It resolves no name.
+func IsLocal(host string) bool {
+	ip := net.ParseIP(host)
+	if strings.EqualFold(host, "localhost") || ip.IsLoopback() {
 		return true
 	}
 	own, _ := net.InterfaceAddrs() // without the list, no further address counts

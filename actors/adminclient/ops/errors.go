@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
 // ErrNoRegistry is wrapped by the error of Session.Registry if the node runs no schema registry and no other
@@ -43,6 +45,36 @@ func CheckLineEnds(names ...string) error {
 	return nil
 }
 
+// refusedError is an error of the cluster with the reason that it gives.
+type refusedError struct {
+	code error
+	text string
+}
+
+func (r *refusedError) Error() string { return r.text }
+func (r *refusedError) Unwrap() error { return r.code }
+
+// Refused combines a Kafka error code with the error message of the same response, which is more specific
+// than the code's description. The result wraps code, and is nil if code is nil.
+func Refused(code error, sentence string) error {
+	if code == nil || sentence == "" {
+		return code
+	}
+	text := show.Text(sentence)
+	if known, ok := errors.AsType[*kerr.Error](code); ok {
+		text += " (" + known.Message + ")"
+	}
+	return &refusedError{code, text}
+}
+
+// ErrorOf is Refused for the error code and the nullable error message of a raw response.
+func ErrorOf(code int16, message *string) error {
+	if message == nil {
+		return kerr.ErrorForCode(code)
+	}
+	return Refused(kerr.ErrorForCode(code), *message)
+}
+
 // Explain wraps a common Kafka or network error with advice on how to fix it. It returns other errors, and
 // nil, unchanged.
 func Explain(err error) error {
@@ -63,4 +95,15 @@ func Explain(err error) error {
 		return fmt.Errorf("%w; chronik-server cluster status tells whether the cluster is well", err)
 	}
 	return err
+}
+
+// CatchPanic returns the error of work, or its panic as an error. Operations use it on the goroutines that
+// they start: the console runs them inside a node, which a panic there would end.
+func CatchPanic(work func() error) (err error) {
+	defer func() {
+		if reason := recover(); reason != nil {
+			err = fmt.Errorf("internal error: %v", reason)
+		}
+	}()
+	return work()
 }

@@ -56,7 +56,7 @@ func (w *Write) Result(s *ops.Session) (*Written, error) {
 		return nil, ops.Misuse("topic %q has no partition %d, only 0 to %d",
 			w.Topic, *w.Partition, target.partitions-1)
 	}
-	producer, err := newProducer(s, target, codecs[w.Compression])
+	producer, err := newProducer(s, target, Codecs[w.Compression])
 	if err != nil {
 		return nil, err
 	}
@@ -242,7 +242,8 @@ func (w *Write) wholeFile(record kgo.Record, to *target) func() (*kgo.Record, er
 	}
 }
 
-var codecs = map[string]kgo.CompressionCodec{
+// Codecs has the compression codecs by the names that --compression takes.
+var Codecs = map[string]kgo.CompressionCodec{
 	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
 	"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 }

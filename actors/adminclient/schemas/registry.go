@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/schema/serde"
 )
 
@@ -90,17 +91,4 @@ func ParseVersion(text string) (int, error) {
 }
 
 // formatVersions formats ascending numbers as in "1-4, 7".
-func formatVersions(versions []int) string {
-	var ranges []string
-	for first, last := 0, 0; first < len(versions); first = last + 1 {
-		for last = first; last+1 < len(versions) && versions[last+1] == versions[last]+1; {
-			last++
-		}
-		text := strconv.Itoa(versions[first])
-		if last > first {
-			text += "-" + strconv.Itoa(versions[last])
-		}
-		ranges = append(ranges, text)
-	}
-	return strings.Join(ranges, ", ")
-}
+func formatVersions(versions []int) string { return show.Ranges(versions, ", ") }

@@ -96,6 +96,17 @@ func PlannedDiskState(disk reconciler.Disk) string {
 	return admin.DirOnline
 }
 
+// DirState returns the cell for the state of a data directory.
+func (p *Printer) DirState(state string) Cell {
+	switch state {
+	case admin.DirOnline:
+		return Marked(state, nil)
+	case admin.DirFull, admin.DirFailed:
+		return Marked(state, p.Bad)
+	}
+	return Marked(state, p.Odd)
+}
+
 // MoveChange says what a move changes, such as "replica from node 1 to node 4".
 func MoveChange(m reconciler.Move) string {
 	what, from, to := "replica", nodesOnlyIn(m.From, m.To), nodesOnlyIn(m.To, m.From)
@@ -118,13 +129,8 @@ func MoveChange(m reconciler.Move) string {
 }
 
 func nodesOnlyIn(these, others []int32) string {
-	var ids []string
-	for _, id := range these {
-		if !slices.Contains(others, id) {
-			ids = append(ids, fmt.Sprint(id))
-		}
-	}
-	return strings.Join(ids, ",")
+	isShared := func(id int32) bool { return slices.Contains(others, id) }
+	return IDs(slices.DeleteFunc(slices.Clone(these), isShared), ",")
 }
 
 var reasons = map[string]string{

@@ -3,6 +3,7 @@ package show
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -62,6 +63,14 @@ func cellOf(value any) Cell {
 // Right returns a right-aligned cell, for a formatted size or duration.
 func Right(text string) Cell { return Cell{text: Text(text), number: true} }
 
+// Optional returns a right-aligned cell with the formatted value, or with the placeholder if value is nil.
+func Optional[T any](value *T, format func(T) string, placeholder string) Cell {
+	if value == nil {
+		return Right(placeholder)
+	}
+	return Right(format(*value))
+}
+
 // End writes the table.
 func (t *Table) End() error {
 	widths := t.widths()
@@ -116,12 +125,7 @@ func (t *Table) widths() []int {
 		return widths
 	}
 	for ; total > available; total-- {
-		widest := 0
-		for i := range widths {
-			if widths[i] > widths[widest] {
-				widest = i
-			}
-		}
+		widest := slices.Index(widths, slices.Max(widths))
 		if widths[widest] <= minColumnWidth {
 			break // it stays too wide: the terminal wraps it
 		}

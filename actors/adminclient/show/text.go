@@ -39,12 +39,9 @@ func escape(text, allowed string) string {
 }
 
 func isPrintable(text, allowed string) bool {
-	for _, r := range text {
-		if r == utf8.RuneError || isControl(r) && !strings.ContainsRune(allowed, r) {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(text, func(r rune) bool {
+		return r == utf8.RuneError || isControl(r) && !strings.ContainsRune(allowed, r)
+	})
 }
 
 // isControl reports whether a terminal interprets r instead of drawing it. Joiners and variation selectors do

@@ -85,3 +85,17 @@ func IDs(ids []int32, separator string) string {
 	}
 	return strings.Join(texts, separator)
 }
+
+// Ranges joins sorted numbers with a separator, and shortens consecutive ones: "0-3,7".
+func Ranges[N int | int32](sorted []N, separator string) string {
+	var parts []string
+	for i, number := range sorted {
+		switch {
+		case i == 0 || number != sorted[i-1]+1:
+			parts = append(parts, fmt.Sprint(number))
+		case i == len(sorted)-1 || sorted[i+1] != number+1:
+			parts[len(parts)-1] += fmt.Sprintf("-%d", number)
+		}
+	}
+	return strings.Join(parts, separator)
+}

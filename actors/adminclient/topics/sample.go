@@ -115,8 +115,7 @@ func perSecond(before, after *int64, seconds float64) *float64 {
 	if before == nil || after == nil || *after < *before || seconds <= 0 {
 		return nil
 	}
-	grown := float64(*after-*before) / seconds
-	return &grown
+	return new(float64(*after-*before) / seconds)
 }
 
 // sum adds numbers. One that is unknown makes the sum unknown.

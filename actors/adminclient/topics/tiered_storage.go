@@ -56,6 +56,5 @@ func uploadedEnd(listed kadm.ListedOffsets, topic string, p *Partition) *int64 {
 	if !found || last.Err != nil || p.Start == nil {
 		return nil
 	}
-	end := max(last.Offset+1, *p.Start)
-	return &end
+	return new(max(last.Offset+1, *p.Start))
 }

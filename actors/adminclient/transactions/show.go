@@ -164,9 +164,4 @@ func idCell(producer int64) show.Cell {
 	return show.Right(fmt.Sprint(producer))
 }
 
-func countCell(number *int64) show.Cell {
-	if number == nil {
-		return show.Right(unknown)
-	}
-	return show.Right(show.Count(*number))
-}
+func countCell(number *int64) show.Cell { return show.Optional(number, show.Count, unknown) }

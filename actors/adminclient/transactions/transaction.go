@@ -89,11 +89,7 @@ func (t Transaction) Topics() (names []string) {
 
 // IsOpen reports whether the transaction has yet to end in some partition.
 func (t Transaction) IsOpen() bool {
-	switch t.State {
-	case Ongoing, PrepareCommit, PrepareAbort, Hanging, Unknown:
-		return true
-	}
-	return false
+	return t.State == Ongoing || t.State == PrepareCommit || t.State == PrepareAbort || t.IsOrphan()
 }
 
 // IsOrphan reports whether only partitions know the transaction.
