@@ -114,12 +114,7 @@ func (s *rowSelection) search(text func(row int) string) {
 }
 
 func containsAll(text string, words []string) bool {
-	for _, word := range words {
-		if !strings.Contains(text, word) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 }
 
 // sort is stable, so that rows with equal values keep their places across pages and live updates.

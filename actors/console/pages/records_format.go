@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"encoding/json"
-	"strings"
+	"fmt"
 	"time"
 	"unicode/utf8"
 
@@ -65,11 +65,7 @@ func inLine(b search.Bytes) bytesShown {
 	s := shape(b)
 	if s.Kind == "bytes" {
 		s.Cut = s.Cut || len(b.Data) > shownInLine
-		var spaced strings.Builder
-		for _, one := range b.Data[:min(len(b.Data), shownInLine)] {
-			spaced.WriteString(hex.EncodeToString([]byte{one}) + " ")
-		}
-		s.Text = strings.TrimSpace(spaced.String())
+		s.Text = fmt.Sprintf("% x", b.Data[:min(len(b.Data), shownInLine)])
 	}
 	return s
 }

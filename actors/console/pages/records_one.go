@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -84,12 +85,7 @@ func (v *pageRequest) whole(name string, places []recordID) ([]search.Hit, error
 		if err != nil {
 			return nil, err
 		}
-		query.Parts = nil
-		for _, one := range found.Parts {
-			if one.From < one.Until {
-				query.Parts = append(query.Parts, one)
-			}
-		}
+		query.Parts = slices.DeleteFunc(found.Parts, func(part search.Part) bool { return part.From >= part.Until })
 		switch {
 		case len(query.Parts) < left:
 		case len(v.notes) > 0: // a node has not answered, or a partition cannot be read

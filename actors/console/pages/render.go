@@ -2,6 +2,7 @@ package pages
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"html/template"
@@ -41,11 +42,8 @@ type message struct{ Kind, Text string }
 
 // frame puts the data of a page together with what is the same on all.
 func (v *pageRequest) frame(one *page, data any) *frame {
-	f := &frame{Title: one.title, Node: v.host.NodeID, Live: one.every > 0, Form: v.form, Data: data}
-	f.Tabs = v.tabs
-	if v.title != "" {
-		f.Title = v.title
-	}
+	f := &frame{Title: cmp.Or(v.title, one.title), Node: v.host.NodeID, Form: v.form, Data: data}
+	f.Tabs, f.Live = v.tabs, one.every > 0
 	if !v.host.IsOpen() {
 		f.Who = strings.TrimPrefix(v.who.Principal, "User:")
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
@@ -122,13 +124,42 @@ func (v *pageRequest) node(id int32) *nodeapi.Client {
 	return nodeapi.Over(v.host.Routes(v.who, id), id)
 }
 
+// summary returns the last sample of all topics and groups, and notes on the page what it lacks.
+func (v *pageRequest) summary() history.Summary {
+	summary := console.History(v.host, v.who).Summary(v.ctx)
+	for _, text := range summary.Notes {
+		v.note(text)
+	}
+	return summary
+}
+
+// sampled converts a figure of a summary. It returns nil if the figure is unknown.
+func sampled[N quantity](figure float64) *N {
+	if math.IsNaN(figure) {
+		return nil
+	}
+	return new(N(figure))
+}
+
 // requireAlter returns an error unless the user has ALTER on the cluster.
 func (v *pageRequest) requireAlter() error {
 	client, err := v.client()
 	if err != nil {
 		return err
 	}
-	return checkAlterCluster(v.ctx, client)
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.IncludeClusterAuthorizedOperations = true
+	answer, err := request.RequestWith(v.ctx, client)
+	if err == nil {
+		err = kerr.ErrorForCode(answer.ErrorCode)
+	}
+	if err != nil {
+		return err
+	}
+	if answer.ClusterAuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0 {
+		return fmt.Errorf("this takes the right to alter the cluster: %w", kerr.ClusterAuthorizationFailed)
+	}
+	return nil
 }
 
 // misuse is the error for what was typed in a form.

@@ -16,7 +16,7 @@ import (
 func functions() template.FuncMap {
 	return template.FuncMap{
 		"bytes":  bytesText,
-		"count":  func(n any) string { return number(n, func(f float64) string { return show.Count(int64(f)) }) },
+		"count":  func(n any) string { return number(n, whole) },
 		"rate":   func(n any) string { return number(n, rateText) },
 		"length": func(n any) string { return number(n, lengthText) },
 		"time":   timeElement,
