@@ -205,7 +205,7 @@ func run(p process) int {
 func (line *commandLine) settings(environ []string, asking bool) (config.Config, []string, error) {
 	source := config.Source{
 		Path: config.Path(environ), Environ: environ, Flags: make(map[string]string),
-		StoredNode: storedNode, Asking: asking,
+		StoredNode: settings.StoredNode, Asking: asking,
 	}
 	for _, path := range []*string{
 		line.Start.Config, line.Recover.Config, line.Storage.Config,

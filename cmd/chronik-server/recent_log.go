@@ -1,6 +1,9 @@
 package main
 
-import "sync"
+import (
+	"bytes"
+	"sync"
+)
 
 // recentBytes is how much of the log a node remembers, for those who ask about it over HTTP.
 const recentBytes = 512 << 10
@@ -38,10 +41,6 @@ func (r *recentLog) Lines() []byte {
 	if len(whole) < recentBytes {
 		return whole
 	}
-	for i, b := range whole { // the first line is cut
-		if b == '\n' {
-			return whole[i+1:]
-		}
-	}
-	return nil
+	_, rest, _ := bytes.Cut(whole, []byte("\n")) // the first line is cut
+	return rest
 }

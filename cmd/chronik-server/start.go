@@ -69,7 +69,7 @@ func start(p process, line *commandLine) int {
 		err = &config.Error{Problems: problems}
 	}
 	if err == nil {
-		err = overlookedData(&settings)
+		err = checks.OverlookedData(&settings)
 	}
 	if err == nil {
 		err = kubernetes.ApplyZone(&settings)

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	checks "github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/internal/redact"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -40,7 +41,7 @@ func changeDataDir(
 ) error {
 	isSalvageable := (command == "storage verify" || command == "storage salvage") &&
 		datadir.LostOwner(vfs.OS(), settings.DataDir, settings.Disks()[1:]) != ""
-	if _, there := storedNode(settings.DataDir); !there && !isSalvageable {
+	if _, there := checks.StoredNode(settings.DataDir); !there && !isSalvageable {
 		return fmt.Errorf("%s contains no data of a node", settings.DataDir)
 	}
 	if command != "storage verify" && !line.Storage.Salvage.DryRun {

@@ -119,8 +119,7 @@ func (r *Restore) Run(s *session.Session) error {
 
 // explained adds to a refused login that an interrupted restore may have replaced the password.
 func (r *Restore) explained(err error) error {
-	refused, is := errors.AsType[*nodeapi.RefusedError](err)
-	if is && refused.Code == http.StatusUnauthorized && len(r.Topics) == 0 {
+	if nodeapi.StatusOf(err) == http.StatusUnauthorized && len(r.Topics) == 0 {
 		return fmt.Errorf("%w. If a restore was begun, the users have their passwords from the backup", err)
 	}
 	return err

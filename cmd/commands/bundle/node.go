@@ -1,6 +1,8 @@
 package bundle
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -112,4 +114,17 @@ func (m *member) parts(cpu time.Duration) []part {
 		}})
 	}
 	return parts
+}
+
+// settingsText lists the settings of a node and where each comes from, a line for each, without secrets.
+func settingsText(source config.Source) ([]byte, error) {
+	values, notes, err := config.InForce(source)
+	var b bytes.Buffer
+	for _, note := range notes {
+		fmt.Fprintf(&b, "# %s\n", note)
+	}
+	for _, one := range values {
+		fmt.Fprintf(&b, "%s = %s  # %s\n", one.Key, one.Text, cmp.Or(one.Origin, "default"))
+	}
+	return b.Bytes(), err
 }

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -173,9 +174,7 @@ func (r *run) feedUpTo(count int, seconds float64) {
 func (f *feed) onResponse(_ *kgo.Record, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.err == nil {
-		f.err = err
-	}
+	f.err = cmp.Or(f.err, err)
 }
 
 // endFeed writes the rest of the file, and returns when all records are acknowledged.

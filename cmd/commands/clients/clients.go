@@ -3,7 +3,6 @@ package clients
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -147,7 +146,7 @@ func queryAll(ctx context.Context, nodes []*nodeapi.Client,
 
 func listClients(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
 	answer, err := node.Clients(ctx)
-	if refused, is := errors.AsType[*nodeapi.RefusedError](err); is && refused.Code == http.StatusNotFound {
+	if nodeapi.StatusOf(err) == http.StatusNotFound {
 		err = fmt.Errorf("it is older than the command and does not tell who is connected: %w", err)
 	}
 	return answer, err
@@ -178,14 +177,10 @@ func compare(before, now admin.Clients, passed time.Duration) []client {
 
 // choose keeps what was asked for. Users may be given with Kafka's type before the name or without.
 func (l *List) choose(all []client) []client {
-	chosen := []client{}
-	for _, one := range all {
-		isUser := l.User == "" || one.User == l.User || one.User == "User:"+l.User
-		if isUser && strings.Contains(strings.ToLower(one.software()), strings.ToLower(l.Software)) {
-			chosen = append(chosen, one)
-		}
-	}
-	return chosen
+	return slices.DeleteFunc(all, func(c client) bool {
+		isUser := l.User == "" || c.User == l.User || c.User == "User:"+l.User
+		return !isUser || !strings.Contains(strings.ToLower(c.software()), strings.ToLower(l.Software))
+	})
 }
 
 func (c *client) software() string { return strings.TrimSpace(c.Software + " " + c.Version) }

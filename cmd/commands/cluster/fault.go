@@ -92,7 +92,7 @@ func changeFaults(
 }
 
 func faultRefusal(err error) error {
-	if refused, ok := errors.AsType[*nodeapi.RefusedError](err); ok && refused.Code == http.StatusNotFound {
+	if nodeapi.StatusOf(err) == http.StatusNotFound {
 		return errors.New("this node does not accept faults; admin.faults allows them, for tests only")
 	}
 	return err

@@ -17,10 +17,7 @@ import (
 
 // printStatus prints the state of a cluster in readable form.
 func printStatus(out *show.Printer, s *admin.Status) {
-	cluster := s.ClusterID
-	if cluster == "" {
-		cluster = "not formed yet"
-	}
+	cluster := cmp.Or(s.ClusterID, "not formed yet")
 	up := time.Duration(s.UptimeSeconds * float64(time.Second)).Round(time.Second)
 	printLine(out, "cluster %s, controller %s, as node %d sees it (up %s)\n",
 		cluster, nodeName(s.Controller), s.NodeID, up)

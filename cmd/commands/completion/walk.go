@@ -150,11 +150,9 @@ func (at *cursor) takeFlag(word string) {
 
 // find returns the flag that is written --name or -n here.
 func (at *cursor) find(written string) *kong.Flag {
-	for _, group := range at.node.AllFlags(false) {
-		for _, flag := range group {
-			if slices.Contains(Spellings(flag), written) {
-				return flag
-			}
+	for _, flag := range slices.Concat(at.node.AllFlags(false)...) {
+		if slices.Contains(Spellings(flag), written) {
+			return flag
 		}
 	}
 	return nil

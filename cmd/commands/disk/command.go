@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -56,10 +57,7 @@ func (n node) describe(ctx context.Context) (kadm.DescribedLogDirs, error) {
 func (n node) find(dirs kadm.DescribedLogDirs, name string) (kadm.DescribedLogDir, error) {
 	dir, found := dirs[path.Clean(name)]
 	if !found {
-		var known []string
-		for _, other := range dirs.Sorted() {
-			known = append(known, other.Dir)
-		}
+		known := slices.Sorted(maps.Keys(dirs))
 		return dir, ops.Misuse("node %d has no directory %s; it has %s", n.id, name, strings.Join(known, ", "))
 	}
 	if dir.Err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -147,18 +148,8 @@ func directoriesOf(dirs kadm.DescribedLogDirs, reported []admin.DataDir) (all []
 }
 
 func printDirectories(out *show.Printer, all []directory) error {
-	size := func(bytes *int64) show.Cell {
-		if bytes == nil {
-			return show.Right("-")
-		}
-		return show.Right(show.Bytes(*bytes))
-	}
-	count := func(n *int) show.Cell {
-		if n == nil {
-			return show.Right("-")
-		}
-		return show.Right(fmt.Sprint(*n))
-	}
+	size := func(bytes *int64) show.Cell { return show.Optional(bytes, show.Bytes, "-") }
+	count := func(n *int) show.Cell { return show.Optional(n, strconv.Itoa, "-") }
 	table := out.Table("NODE", "PATH", "STATE", "SHARDS", "REPLICAS", "LOCAL SIZE", "DISK SIZE", "FREE")
 	for _, d := range all {
 		table.Row(d.NodeID, d.Path, out.DirState(d.State), count(d.Shards), count(d.Replicas), size(d.ReplicaBytes),

@@ -64,7 +64,7 @@ func (c *Command) Run(s *session.Session) error {
 	s.Context = ctx
 	defer func() { s.Context = outer }()
 	defer abort(nil)
-	err := c.run(s, kgo.WithHooks(newSilenceWatch(abort)))
+	err := c.run(s, kgo.WithHooks(&silenceWatch{abort: abort, silences: map[silenceScope]silence{}}))
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errSilent) {
 		return cause
 	}

@@ -8,13 +8,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/internal/admintag"
 )
 
 const (
@@ -160,6 +163,24 @@ func (c *cluster) whyUnsupported(ctx context.Context, key, value string) (string
 	return "its schema registry is off", nil
 }
 
+// lacksRegistryFor reports whether a topic config turns on schema validation although the cluster's schema
+// registry is off. A topic with that config would refuse the records of all producers.
+func (c *cluster) lacksRegistryFor(ctx context.Context, key, value string) (bool, error) {
+	if !kafkaconfig.SchemaValidationOf(map[string]string{key: value}).Enabled() {
+		return false, nil
+	}
+	request := kmsg.NewPtrDescribeClusterRequest()
+	admintag.Endpoint{}.AddTo(&request.UnknownTags)
+	response, err := request.RequestWith(ctx, c.client)
+	if err == nil {
+		err = kerr.ErrorForCode(response.ErrorCode)
+	}
+	if err != nil {
+		return false, fmt.Errorf("look for its schema registry: %w", err)
+	}
+	return admintag.FindRegistry(&response.UnknownTags) == "", nil
+}
+
 // trialName returns the name of a topic that does not exist and is never created.
 func trialName() string { return "chronik-import-trial-" + rand.Text() }
 
@@ -172,4 +193,34 @@ func (c *cluster) alter(ctx context.Context, topic string, changes []kadm.AlterC
 		return fmt.Errorf("%s, configs of %s: %w", c.role, topic, err)
 	}
 	return nil
+}
+
+// translateConfigs rewrites the configs of the source's topics, and returns the topics of each translation.
+func translateConfigs(all map[string]topicConfigs) map[rules.Translation][]string {
+	topics := map[rules.Translation][]string{}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		for _, done := range all[name].Translate() {
+			topics[done] = append(topics[done], name)
+		}
+	}
+	return topics
+}
+
+// noteTranslations reports the translations that the copies get.
+func (r *run) noteTranslations(translated map[rules.Translation][]string) {
+	configs := map[string]map[string]string{}
+	for _, topic := range r.Topics {
+		configs[topic.Name] = topic.Configs
+	}
+	byText := func(a, b rules.Translation) int { return strings.Compare(a.From, b.From) }
+	for _, done := range slices.SortedFunc(maps.Keys(translated), byText) {
+		key, _, _ := strings.Cut(done.To, "=")
+		names := rules.Filter(translated[done], func(name string) bool {
+			_, set := configs[name][key]
+			return set
+		})
+		if len(names) > 0 {
+			r.note("The source's %s becomes %s for %s.", done.From, done.To, few(names))
+		}
+	}
 }

@@ -22,15 +22,6 @@ import (
 // span holds the log start offset, the last stable offset and the high watermark of a partition.
 type span struct{ start, stable, end protocol.Offset }
 
-// checkStable fails if an open transaction hides a part of a topic that has to be read whole.
-func (s span) checkStable(role, topic string) error {
-	if s.stable < s.end {
-		return fmt.Errorf("%s, topic %s: an open transaction holds back its records from offset %d on; "+
-			"chronik-server transaction list names it", role, topic, s.stable)
-	}
-	return nil
-}
-
 // log describes a topic in one cluster.
 type log struct {
 	name     string
@@ -136,6 +127,22 @@ func (c *cluster) describeOnce(ctx context.Context, names []string) (map[string]
 	return found, c.measure(ctx, found)
 }
 
+// describeStable describes a topic whose first partition has to be read whole. It returns nil if there is no
+// such topic, and fails if an open transaction hides a part of it.
+func (c *cluster) describeStable(ctx context.Context, topic string) (*log, error) {
+	logs, err := c.describeTopics(ctx, []string{topic})
+	switch found := logs[topic]; {
+	case err != nil || found == nil:
+		return nil, err
+	case found.err != nil:
+		return nil, found.err
+	case found.spans[0].stable < found.spans[0].end:
+		return nil, fmt.Errorf("%s, topic %s: an open transaction holds back its records from offset %d on; "+
+			"chronik-server transaction list names it", c.role, topic, found.spans[0].stable)
+	}
+	return logs[topic], nil
+}
+
 // measure fills in where the partitions begin and end.
 func (c *cluster) measure(ctx context.Context, topics map[string]*log) error {
 	if len(topics) == 0 {
@@ -146,7 +153,7 @@ func (c *cluster) measure(ctx context.Context, topics map[string]*log) error {
 		offsets func(context.Context, ...string) (kadm.ListedOffsets, error), set func(*span, protocol.Offset),
 	) error {
 		listed, err := offsets(ctx, names...)
-		if err != nil && !someAnswered(err) {
+		if _, someAnswered := errors.AsType[*kadm.ShardErrors](err); err != nil && !someAnswered {
 			return fmt.Errorf("%s: %w", c.role, err)
 		}
 		for name, topic := range topics {
@@ -170,12 +177,6 @@ func (c *cluster) measure(ctx context.Context, topics map[string]*log) error {
 		list(c.admin.ListCommittedOffsets, func(s *span, at protocol.Offset) { s.stable = at }),
 		list(c.admin.ListEndOffsets, func(s *span, at protocol.Offset) { s.end = at }),
 	)
-}
-
-// someAnswered reports whether some nodes have answered and others have not.
-func someAnswered(err error) bool {
-	_, some := errors.AsType[*kadm.ShardErrors](err)
-	return some
 }
 
 // sizes returns how many bytes the leaders have of each partition, nothing for those that are unknown.

@@ -15,7 +15,6 @@
 //	compare.go          reads both logs for their comparison
 //	acl_plan.go         adds and removes ACLs, and records which of them an import has created
 //	open_access.go      warns of access that the source grants without an ACL
-//	config_values.go    reports the config values that are translated
 //	running_clients.go  checks that clients can keep their producer ids and leader epochs
 //	schema_ids.go       keeps the schema ids of the two clusters apart
 //	silence.go          ends the import when the source stops answering

@@ -65,15 +65,8 @@ func (r *run) planSchemaIDs(ctx context.Context) error {
 
 // readSchemas returns the state of the cluster's schema registry, or nil if it has no topic.
 func (c *cluster) readSchemas(ctx context.Context) (*catalog.Catalog, error) {
-	logs, err := c.describeTopics(ctx, []string{registry.Topic})
-	found := logs[registry.Topic]
-	if err != nil || found == nil {
-		return nil, err
-	}
-	if found.err != nil {
-		return nil, found.err
-	}
-	if err := found.spans[0].checkStable(c.role, registry.Topic); err != nil {
+	found, err := c.describeStable(ctx, registry.Topic)
+	if found == nil {
 		return nil, err
 	}
 	builder, offsets := catalog.NewBuilder(), found.spans[0]

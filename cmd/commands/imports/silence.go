@@ -40,10 +40,6 @@ type silenceScope struct {
 // silence is a series of timeouts without an answer in between.
 type silence struct{ first, last time.Time }
 
-func newSilenceWatch(abort context.CancelCauseFunc) *silenceWatch {
-	return &silenceWatch{abort: abort, silences: map[silenceScope]silence{}}
-}
-
 // OnBrokerConnect implements kgo.HookBrokerConnect. Its error includes that of the TLS handshake.
 func (w *silenceWatch) OnBrokerConnect(broker kgo.BrokerMetadata, took time.Duration, _ net.Conn, err error) {
 	w.observe(broker, "a new connection", took, err)

@@ -70,16 +70,9 @@ type state map[stateKey]*stateValue
 // every writer of all topics could write to it.
 func (c *cluster) loadState(ctx context.Context) (all state, forgeable bool, err error) {
 	all = state{}
-	logs, err := c.describeTopics(ctx, []string{StateTopic})
-	found := logs[StateTopic]
-	if err != nil || found == nil {
+	found, err := c.describeStable(ctx, StateTopic)
+	if found == nil {
 		return all, false, err
-	}
-	if found.err != nil {
-		return nil, false, found.err
-	}
-	if err := found.spans[0].checkStable(c.role, StateTopic); err != nil {
-		return nil, false, err
 	}
 	at := topicPartition{StateTopic, 0}
 	for b, err := range c.logReader(ctx, at, found.spans[0].start, found.spans[0].stable).All {

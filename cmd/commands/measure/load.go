@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/adminclient/records"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
@@ -34,7 +35,7 @@ const (
 // write sends records until time or amount are used up, and waits for all acknowledgements.
 func (l *load) write(s *session.Session) (result, error) {
 	client, err := s.Client(append(acks[l.Acks],
-		kgo.DefaultProduceTopic(l.topic.name), kgo.ProducerBatchCompression(codecs[l.Compression]),
+		kgo.DefaultProduceTopic(l.topic.name), kgo.ProducerBatchCompression(records.Codecs[l.Compression]),
 		kgo.MaxBufferedBytes(int(max(maxBufferedBytes, 2*l.size))),
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()),
 	)...)
@@ -105,12 +106,7 @@ func (l *load) keepPace(ctx context.Context, began time.Time, sent int64) {
 	if early < time.Millisecond { // a timer is not more exact; what is due comes in small bursts
 		return
 	}
-	timer := time.NewTimer(early)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
+	_ = backoff.Sleep(ctx, early) // The caller checks the context.
 }
 
 // fetchLatencies is a client hook that records the latency of Fetch requests.

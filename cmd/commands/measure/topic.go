@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
@@ -63,7 +62,10 @@ func open(s *session.Session, given string, partitions int32, replicas int16) (*
 	return &benchTopic{name, made.NumPartitions, made.ReplicationFactor, func() error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), adminTimeout)
 		defer cancel()
-		return remove(ctx, admin, name)
+		if _, err := admin.DeleteTopic(ctx, name); err != nil {
+			return fmt.Errorf("topic %s is still there; chronik-server topic delete removes it: %w", name, err)
+		}
+		return nil
 	}}, nil
 }
 
@@ -75,11 +77,4 @@ func (w *benchTopic) end(s *session.Session, err error) error {
 		return left
 	}
 	return errors.Join(err, left)
-}
-
-func remove(ctx context.Context, admin *kadm.Client, name string) error {
-	if _, err := admin.DeleteTopic(ctx, name); err != nil {
-		return fmt.Errorf("topic %s is still there; chronik-server topic delete removes it: %w", name, err)
-	}
-	return nil
 }

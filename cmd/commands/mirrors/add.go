@@ -101,10 +101,7 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 	if err := w.send(false); err != nil {
 		return err
 	}
-	isNew := func(note string) bool { return !slices.Contains(shown, note) }
-	for _, note := range rules.Filter(w.plan.Notes, isNew) {
-		w.Note("%s", note)
-	}
+	printNewNotes(s, w.plan.Notes, shown)
 	return report(s, w.result(), "Mirror %s follows %s. See mirror status.", c.Name,
 		countTopics(len(w.plan.Topics)))
 }
@@ -248,9 +245,7 @@ func (w *adding) show() error {
 		table.Row(topic.Name, topic.Partitions, text)
 	}
 	err := table.End()
-	for _, note := range w.plan.Notes {
-		w.Note("%s", note)
-	}
+	printNewNotes(w.Session, w.plan.Notes, nil)
 	return err
 }
 

@@ -2,12 +2,14 @@ package mirrors
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -123,3 +125,20 @@ func report(s *session.Session, value any, format string, values ...any) error {
 }
 
 func countTopics(count int) string { return show.Counted(count, "topic", "topics") }
+
+// printNewNotes prints the notes that are not among those shown before.
+func printNewNotes(s *session.Session, notes, shown []string) {
+	for _, note := range notes {
+		if !slices.Contains(shown, note) {
+			s.Note("%s", note)
+		}
+	}
+}
+
+// topicNames returns the names of the topics for which keep is true.
+func topicNames(topics []api.Topic, keep func(api.Topic) bool) (names []string) {
+	for _, topic := range rules.Filter(topics, keep) {
+		names = append(names, topic.Name)
+	}
+	return names
+}

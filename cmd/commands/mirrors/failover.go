@@ -192,9 +192,7 @@ func (d *Discard) Run(s *session.Session) error {
 		return report(s, changed, "No such topic is in a drill.")
 	}
 	shown := changed.Notes
-	for _, note := range shown {
-		s.Note("%s", note)
-	}
+	printNewNotes(s, shown, nil)
 	question := fmt.Sprintf("Delete what the drill has written to %s (%s), and take its groups back?",
 		api.Few(changed.Topics), show.Counted(changed.Discarded, "offset", "offsets"))
 	if err := s.Confirm(d.Yes, question); err != nil {
@@ -204,11 +202,7 @@ func (d *Discard) Run(s *session.Session) error {
 	if changed, err = change(s, request); err != nil {
 		return err
 	}
-	for _, note := range changed.Notes {
-		if !slices.Contains(shown, note) {
-			s.Note("%s", note)
-		}
-	}
+	printNewNotes(s, changed.Notes, shown)
 	return report(s, changed, "The drill is discarded, and mirror %s goes on with %s.", d.Name,
 		api.Few(changed.Topics))
 }

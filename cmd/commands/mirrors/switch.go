@@ -82,9 +82,7 @@ func (w *switching) send() (err error) {
 	shown := w.changed.Notes
 	w.changed, err = w.node.ChangeMirror(w.Context, w.request)
 	if w.names = w.changed.Topics; w.JSON || !slices.Equal(shown, w.changed.Notes) {
-		for _, note := range w.changed.Notes {
-			w.Note("%s", note)
-		}
+		printNewNotes(w.Session, w.changed.Notes, nil)
 	}
 	return err
 }
@@ -211,29 +209,18 @@ func (w *switching) rehearse() error {
 
 // printNotes says which groups and users will differ from those of the source.
 func (w *switching) printNotes() {
-	for _, note := range slices.Concat(w.mirror.Notes, w.changed.Notes) {
-		w.Note("%s", note)
-	}
+	printNewNotes(w.Session, slices.Concat(w.mirror.Notes, w.changed.Notes), nil)
 }
 
-func (w *switching) failedOver() (names []string) {
-	for _, topic := range w.topics {
-		if topic.FailedOver {
-			names = append(names, topic.Name)
-		}
-	}
-	return names
+func (w *switching) failedOver() []string {
+	return topicNames(w.topics, func(topic api.Topic) bool { return topic.FailedOver })
 }
 
 // reportPromotion fails unless the command has got what it was asked for. earlier are the topics that had
 // been failed over before it.
 func (w *switching) reportPromotion(earlier []string) error {
-	failedOver, rest := w.failedOver(), slices.Clone(w.mirror.Uncopied)
-	for _, topic := range w.mirror.Topics {
-		if !topic.Promoted {
-			rest = append(rest, topic.Name)
-		}
-	}
+	following := topicNames(w.mirror.Topics, func(topic api.Topic) bool { return !topic.Promoted })
+	failedOver, rest := w.failedOver(), slices.Concat(w.mirror.Uncopied, following)
 	promoted := countTopics(len(w.topics) - len(failedOver))
 	switch {
 	case len(failedOver) > len(earlier), len(failedOver) > 0 && len(failedOver) == len(w.topics):

@@ -67,12 +67,9 @@ func (v *Verify) Run(s *session.Session) error {
 
 // noteStopped names the topics for which equal records do not mean that the copy has all of the source's.
 func noteStopped(s *session.Session, topics []api.Topic) {
-	var names []string
-	for _, topic := range topics {
-		if !topic.Drill && (topic.Promoted || topic.State == api.Paused || topic.State == api.Failed) {
-			names = append(names, topic.Name)
-		}
-	}
+	names := topicNames(topics, func(topic api.Topic) bool {
+		return !topic.Drill && (topic.Promoted || topic.State == api.Paused || topic.State == api.Failed)
+	})
 	if len(names) > 0 {
 		s.Note("These topics have stopped following, and their later records were not compared: %s.",
 			api.Few(names))

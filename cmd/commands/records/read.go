@@ -14,6 +14,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -224,4 +225,13 @@ func offsets(parts []*partition) map[string]map[int32]kgo.Offset {
 		behind.Add(kadm.Offset{Topic: part.topic, Partition: part.number, At: part.until, LeaderEpoch: -1})
 	}
 	return behind.KOffsets()
+}
+
+// filter compiles --key, --value and --header into a predicate. The console uses the same filter.
+func (r *Read) filter() (func(*kgo.Record) bool, error) {
+	wants, err := search.Filter{Key: r.WithKey, Value: r.WithValue, Headers: r.WithHeaders}.Compile()
+	if err != nil {
+		return nil, ops.Misuse("--%v", err)
+	}
+	return wants, nil
 }

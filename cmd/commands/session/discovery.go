@@ -215,15 +215,9 @@ func (f seed) host() string {
 	return host
 }
 
-// isThisMachine reports whether a host is localhost or an IP address of this machine. It resolves no name.
+// isThisMachine reports whether a host is local, or the unspecified address that stands for all local ones.
 func isThisMachine(host string) bool {
-	ip := net.ParseIP(host)
-	own, _ := net.InterfaceAddrs() // Without the list, only loopback addresses count.
-	return strings.EqualFold(host, "localhost") || ip.IsLoopback() || ip.IsUnspecified() ||
-		slices.ContainsFunc(own, func(address net.Addr) bool {
-			network, is := address.(*net.IPNet)
-			return is && network.IP.Equal(ip)
-		})
+	return nodeapi.IsLocal(host) || net.ParseIP(host).IsUnspecified()
 }
 
 // discoverServers asks the node at the admin URL for its cluster id, and for the Kafka addresses unless the

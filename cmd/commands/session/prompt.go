@@ -7,11 +7,15 @@ import (
 	"io"
 	"os"
 	"strings"
+	"syscall"
 
 	"github.com/mattn/go-isatty"
+	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/config"
 )
 
 // inputTerminal returns standard input, and reports whether it is a terminal.
@@ -87,6 +91,32 @@ func (s *Session) Confirm(yes bool, question string) error {
 		return err
 	}
 	return errors.New("nothing was changed")
+}
+
+// Review warns of the effects of a change, and asks whoever can see the question and answer it. For a script
+// it returns nil. A script may inherit a terminal as its input and redirect its output, and must not wait for
+// an answer then.
+func (s *Session) Review(review ops.Review) error {
+	for _, effect := range review.Effects {
+		s.Note("Warning: %s", show.Text(effect))
+	}
+	return s.Confirm(review.Yes || len(review.Effects) == 0 || !s.isAttended(), review.Question)
+}
+
+// isAttended reports whether a person waits for the command. Jobs of CI and of a shell's background often
+// have a terminal too.
+func (s *Session) isAttended() bool {
+	if s.Decide != nil {
+		return true
+	}
+	input, canAsk := s.inputTerminal()
+	_, showsOutput := markTerminal(s.Stdout).(terminal)
+	_, showsNotes := markTerminal(s.Stderr).(terminal)
+	if !canAsk || !showsOutput || !showsNotes || s.JSON || config.Variable(s.Environ, "CI") != "" {
+		return false
+	}
+	foreground, err := unix.IoctlGetInt(int(input.Fd()), unix.TIOCGPGRP)
+	return err != nil || int32(foreground) == int32(syscall.Getpgrp()) // It fails for a foreign terminal.
 }
 
 // ReadInterruptibly returns the result of read, or the context's error if the command is interrupted first. A

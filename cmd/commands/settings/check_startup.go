@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
@@ -107,4 +108,30 @@ func covers(all, one string) bool {
 	address, err := netip.ParseAddr(all)
 	other, noAddress := netip.ParseAddr(one)
 	return err == nil && address.IsUnspecified() && (address.Is6() || noAddress != nil || other.Is4())
+}
+
+// badIssuerFiles returns the keys and CAs of token issuers that would stop a node from starting.
+func badIssuerFiles(settings *config.Config) []config.Problem {
+	if !settings.NeedsTokenIssuers() {
+		return nil
+	}
+	var problems []config.Problem
+	for _, issuer := range settings.TokenIssuers() {
+		table := "oauth."
+		if issuer != settings.OAuth {
+			table = "issuer " + issuer.Issuer + ": "
+		}
+		check := func(key, place string) {
+			if err := login.CheckKeys(place, issuer.CA); err != nil {
+				problems = append(problems, config.Problem{Key: table + key, Reason: err.Error()})
+			}
+		}
+		if issuer.JWKS != "" {
+			check("jwks", issuer.JWKS)
+		}
+		if issuer.JWKS == "" || issuer.ClientID != "" {
+			check("ca", "")
+		}
+	}
+	return problems
 }
