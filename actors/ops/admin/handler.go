@@ -104,29 +104,3 @@ func writeJSON(w http.ResponseWriter, status int, value any) {
 	encoder.SetIndent("", "  ")
 	_ = encoder.Encode(value) // fails only when the client has gone
 }
-
-// recentLog shows the last lines of the log.
-func recentLog(o *Options, w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.Header().Set("X-Content-Type-Options", "nosniff") // text of clients is no page
-	_, _ = w.Write(o.Recent())                          // fails only when the client has gone
-}
-
-// NodeConfig is what GET /admin/config shows: the settings that a node applies.
-type NodeConfig struct {
-	NodeID   int32     `json:"node_id"`
-	Settings []Setting `json:"settings"`
-}
-
-// Setting is one key of the configuration file, or one entry of a list such as [[listeners]].
-type Setting struct {
-	Key     string `json:"key"`
-	Value   string `json:"value"`   // "(set)" or empty for a secret
-	Default string `json:"default"` // a description, if the default depends on other settings
-	Help    string `json:"help"`
-	Changed bool   `json:"changed"` // the value differs from that of a node without configuration
-}
-
-func describeConfig(o *Options, w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, o.Config())
-}
