@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 var savedTopic = regexp.MustCompile(`orders-unmirrored-\w+`)
@@ -134,4 +137,29 @@ func TestAFormerSourceDropsTheOffsetsThatTheOtherClusterLacks(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReverseFindsTheForksOfATopicWhoseFirstPartitionNeverFollowed(t *testing.T) {
+	run(t, func(w *world) {
+		faults := new(kit.Faults)
+		a, b := w.start("a", 1), w.start("b", 1, func(n *testcluster.Node) { n.Faults = faults })
+		a.create("orders", 2)
+		write := func(c *cluster, value string) {
+			record := &kgo.Record{Topic: "orders", Partition: 1, Value: []byte(value)}
+			w.must(c.client(kgo.RecordPartitioner(kgo.ManualPartitioner())).ProduceSync(w.ctx, record).FirstErr())
+		}
+		write(a, "a")
+		_, err := faults.Add(kit.Fault{Path: "**/group-orders-0", Message: "group.Propose", Do: kit.Drop, Times: -1})
+		w.must(err)
+		b.mirror("add m --yes --from " + a.seeds())
+		b.expect("orders", "0:a")
+		b.mirror("failover m --yes")
+		faults.Clear()
+		if fork := b.status().Topics[0].Partitions[0].Fork; fork != nil {
+			w.t.Fatalf("got the fork %+v, want that the first partition has missed the mirror", fork)
+		}
+		write(b, "b")
+		a.mirror("reverse m --yes --from " + b.seeds())
+		a.expect("orders", "0:a 1:b")
+	})
 }

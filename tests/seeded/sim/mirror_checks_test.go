@@ -134,10 +134,10 @@ func (s *mirrorSite) checkPlanned(topic api.PlannedTopic) {
 		"after a promotion, the way back is %+v", topic)
 }
 
-// hasForked reports whether the first partition of any topic knows that it has followed the other site.
+// hasForked reports whether any partition knows that it has followed the other site.
 func (s *mirrorSite) hasForked() (forked bool) {
-	s.eachReplica(func(place history.Place, r *partition.Replica) {
-		forked = forked || place.Partition == 0 && partition.CopyStateOf(r).Fork != nil
+	s.eachReplica(func(_ history.Place, r *partition.Replica) {
+		forked = forked || partition.CopyStateOf(r).Fork != nil
 	})
 	return forked
 }

@@ -206,8 +206,10 @@ func (a *addition) planTopics(*kit.Context) error {
 		for _, config := range configs {
 			leftOut[config] = append(leftOut[config], source.Name)
 		}
-		lineage := a.there.Of(site.Place{Topic: source.Name}).Copy
-		hasLineage = hasLineage || lineage != nil && lineage.State.Cluster == current.ClusterID()
+		for index := range source.Leaders {
+			lineage := a.there.Of(site.Place{Topic: source.Name, Partition: int32(index)}).Copy
+			hasLineage = hasLineage || lineage != nil && lineage.State.Cluster == current.ClusterID()
+		}
 		a.plan.Topics = append(a.plan.Topics, planned)
 	}
 	for _, config := range slices.Sorted(maps.Keys(leftOut)) {

@@ -40,8 +40,10 @@ func (a *addition) compare(planned *api.PlannedTopic, source *site.Topic, topic 
 	if err := a.there.Of(first).Err; err != nil {
 		return fmt.Errorf("%s at the source: %w", first, err)
 	}
-	if a.forkedFrom(topic, first) {
-		return a.compareForks(planned, source, topic)
+	for _, place := range site.PlacesOf(topic) { // A partition that had no leader has missed the mirror.
+		if a.forkedFrom(topic, place) {
+			return a.compareForks(planned, source, topic, a.there.Of(place).Copy.State.Fork)
+		}
 	}
 	switch isEmpty := slices.Max(planned.Ends) == 0; {
 	case len(topic.Partitions) > len(source.Leaders):
@@ -60,20 +62,22 @@ func (a *addition) forkedFrom(topic *image.Topic, place site.Place) bool {
 }
 
 // compareForks plans the way back for a topic from which the source's has forked. It can follow from where it
-// is only if it has taken nothing since.
-func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, topic *image.Topic) error {
-	first := site.Place{Topic: topic.Name}
-	here, there := &a.here.Of(first).Copy.State, &a.there.Of(first).Copy.State
-	// The later copy has higher terms.
-	if here.Cluster == a.plan.Mirror.Cluster && here.BaseTerm > there.BaseTerm {
-		return errors.New("it has taken over from the source's topic since, and has the newer records; run " +
-			"mirror reverse on the other cluster")
+// is only if it has taken nothing since. first is the fork of the source's first partition that has one.
+func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, topic *image.Topic,
+	first *partition.Fork,
+) error {
+	for _, place := range site.PlacesOf(topic) { // The later copy has higher terms.
+		if here := &a.here.Of(place).Copy.State; a.forkedFrom(topic, place) &&
+			here.Cluster == a.plan.Mirror.Cluster && here.BaseTerm > a.there.Of(place).Copy.State.BaseTerm {
+			return errors.New("it has taken over from the source's topic since, and has the newer records; run " +
+				"mirror reverse on the other cluster")
+		}
 	}
 	if !a.request.Reverses {
 		return errors.New("the source's topic has taken over from it; run mirror reverse")
 	}
 	// A topic that returns has all that the source had when it forked.
-	planned.State, a.currentAt[topic.Name] = api.Returns, there.Fork.At
+	planned.State, a.currentAt[topic.Name] = api.Returns, first.At
 	planned.Truncates = canTruncate(a.local.Image(), topic, source)
 	for index, place := range site.PlacesOf(topic) {
 		var fork partition.Fork // A partition that was added here later has nothing in common with the source.
