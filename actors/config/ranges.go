@@ -24,7 +24,7 @@ func (c *Config) fillZeros() {
 func (v validator) ranges(prefixes ...string) {
 	for _, prefix := range prefixes {
 		for i := range settings {
-			if strings.HasPrefix(settings[i].Key, prefix) && !v.checked[settings[i].Key] {
+			if strings.HasPrefix(settings[i].Key, prefix) {
 				v.checkRange(settings[i])
 			}
 		}
@@ -44,36 +44,55 @@ func (v validator) rangesThrough(last string) {
 	}
 }
 
-// checkRange compares the value of a setting with its range tag, once.
+// bound is a part of a range tag: a value, or a name that stands for one.
+type bound struct {
+	value int64
+	name  string // "nodes", or the key of another setting
+}
+
+// parseBounds returns the two ends of the range of a setting, and then the values that it accepts outside.
+func parseBounds(field reflect.StructField, kind string) (bounds []bound) {
+	least, rest, hasRange := strings.Cut(field.Tag.Get("range"), "..")
+	if !hasRange {
+		return nil
+	}
+	for text := range strings.SplitSeq(least+","+rest, ",") {
+		switch value := reflect.New(field.Type).Elem(); {
+		case text == "":
+			bounds = append(bounds, bound{value: math.MaxInt64 >> (64 - field.Type.Bits())})
+		case setField(value, kind, text) == nil:
+			bounds = append(bounds, bound{value: value.Int()})
+		default:
+			bounds = append(bounds, bound{name: text})
+		}
+	}
+	return bounds
+}
+
+func (b bound) in(c *Config) int64 {
+	switch b.name {
+	case "":
+		return b.value
+	case "nodes":
+		return int64(c.maxReplication())
+	}
+	other, found := find(b.name)
+	if !found {
+		panic(fmt.Sprintf("BUG: got the bound %q, want a value or the key of a setting", b.name))
+	}
+	return other.field(c).Int()
+}
+
+// checkRange compares the value of a setting with its bounds, once.
 func (v validator) checkRange(s Setting) {
-	tag := s.tag.Get("range")
-	if !strings.Contains(tag, "..") || v.checked[s.Key] {
+	if s.bounds == nil || v.checked[s.Key] {
 		return
 	}
 	v.checked[s.Key] = true
-	accepted := strings.Split(tag, ",")
-	least, most, _ := strings.Cut(accepted[0], "..")
 	got := s.field(v.config).Int()
-	if !slices.ContainsFunc(accepted[1:], func(text string) bool { return v.bound(s, text) == got }) {
-		v.between(s.Key, s.Kind, got, v.bound(s, least), v.bound(s, most))
+	if !slices.ContainsFunc(s.bounds[2:], func(b bound) bool { return b.in(v.config) == got }) {
+		v.between(s.Key, s.Kind, got, s.bounds[0].in(v.config), s.bounds[1].in(v.config))
 	}
-}
-
-// bound returns the value of a text in the range tag of a setting.
-func (v validator) bound(s Setting, text string) int64 {
-	value := reflect.New(s.field(v.config).Type()).Elem()
-	switch other, isKey := find(text); {
-	case isKey:
-		return other.field(v.config).Int()
-	case text == "nodes":
-		return int64(v.config.maxReplication())
-	case text == "":
-		return math.MaxInt64 >> (64 - value.Type().Bits())
-	}
-	if err := setField(value, s.Kind, text); err != nil {
-		panic(fmt.Sprintf("BUG: range of %s: %v", s.Key, err))
-	}
-	return value.Int()
 }
 
 func (v validator) between(key, kind string, got, least, most int64) {

@@ -28,11 +28,12 @@ type Setting struct {
 	Scope string
 
 	tag      reflect.StructTag
-	path     []int // of the field, for reflect
-	isPath   bool  // the text names a file or a folder
-	isPaths  bool  // the text names folders, separated by commas; it takes a TOML array too
-	isSwitch bool  // the text is a switch that can also be unset, so it takes a TOML boolean too
-	isSecret bool  // the text is kept as it is, quotes included: others have to send the same
+	bounds   []bound // nil without a range; see parseBounds
+	path     []int   // of the field, for reflect
+	isPath   bool    // the text names a file or a folder
+	isPaths  bool    // the text names folders, separated by commas; it takes a TOML array too
+	isSwitch bool    // the text is a switch that can also be unset, so it takes a TOML boolean too
+	isSecret bool    // the text is kept as it is, quotes included: others have to send the same
 }
 
 // settings is filled once from the type; nothing changes it afterwards.
@@ -74,6 +75,7 @@ func setting(field reflect.StructField, key string, path []int) Setting {
 		Flag: field.Tag.Get("flag"), Help: field.Tag.Get("help"), Scope: field.Tag.Get("scope"), tag: field.Tag,
 		path: path, isPath: field.Tag.Get("is") == "path", isSecret: field.Tag.Get("is") == "secret",
 	}
+	s.bounds = parseBounds(field, s.Kind)
 	s.isSwitch, s.isPaths = field.Tag.Get("is") == "switch", field.Tag.Get("is") == "paths"
 	s.Env = []string{"CHRONIK_" + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))}
 	if names := field.Tag.Get("env"); names != "" {

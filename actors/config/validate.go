@@ -17,7 +17,7 @@ const longestRack = 255
 // decide where the problems of a setting stand in the list, so a new setting needs none.
 func (c *Config) validate(found *problems) {
 	c.fillZeros()
-	v := validator{found, c, map[string]bool{}}
+	v := validator{found, c, make(map[string]bool, len(settings))}
 	v.ranges("node_id")
 	if c.LogLevel = keyword(c.LogLevel, ""); c.LogLevel == "warning" {
 		c.LogLevel = "warn"
