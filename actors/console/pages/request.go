@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -131,14 +130,6 @@ func (v *pageRequest) summary() history.Summary {
 		v.note(text)
 	}
 	return summary
-}
-
-// sampled converts a figure of a summary. It returns nil if the figure is unknown.
-func sampled[N quantity](figure float64) *N {
-	if math.IsNaN(figure) {
-		return nil
-	}
-	return new(N(figure))
 }
 
 // requireAlter returns an error unless the user has ALTER on the cluster.

@@ -213,3 +213,11 @@ func compareNatural(a, b string) int {
 }
 
 func leadingDigits(text string) int { return len(text) - len(strings.TrimLeft(text, "0123456789")) }
+
+// sampled converts a figure of a summary. It returns nil if the figure is unknown.
+func sampled[N quantity](figure float64) *N {
+	if math.IsNaN(figure) {
+		return nil
+	}
+	return new(N(figure))
+}

@@ -16,8 +16,8 @@
 // takes the batches from the node's own bytes, the other replicas and the bucket (repair.go), and
 // partitionlog.Repair checks and stores them. After a failure it tries again with a growing delay, or as soon
 // as a replica returns. It marks the damage as unpatchable if a copy does not fit, the file does not take it,
-// or all other replicas keep refusing. An unreachable replica is never the reason for that. The whole replica is
-// then copied again: see actors/partition/recopy.go.
+// or all other replicas keep refusing. An unreachable replica is never the reason for that. The whole replica
+// is then copied again: see actors/partition/recopy.go.
 //
 // # Over the link
 //
