@@ -95,7 +95,13 @@ func TestLeadersAndNewTopicsSpreadOverTheDisks(t *testing.T) {
 	runFaultyWith(t, 3, func(f *faulty) { f.Config.Storage.Shards = 1 }, func(t *testing.T, c *cluster, nodes []*faulty) {
 		c.create("orders", 36)
 		time.Sleep(40 * time.Second)
-		disks := nodes[0].plan().Disks
+		var disks []reconciler.Disk
+		c.eventually(time.Minute, func() string { // The figures are those of a poll, which may be two rounds old.
+			if disks = nodes[0].plan().Disks; !slices.ContainsFunc(disks, func(d reconciler.Disk) bool { return d.Replicas > 0 }) {
+				return "the controller has not polled the nodes since the topic was created"
+			}
+			return ""
+		})
 		if len(disks) != 9 || slices.ContainsFunc(disks, func(d reconciler.Disk) bool { return d.Leaders != 4 }) {
 			t.Errorf("got %+v, want four leaders on each of nine disks", disks)
 		}
