@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -102,6 +103,9 @@ func (a *Actor) onChecked(c *kit.Context, l *lane, cursors []*cursor, starts, en
 		}
 		c.Guard(func() { p.Progress.SetSourceEnd(end.At) })
 		switch err := p.tail.check(bounds{start.At, end.At, epochEnd.At, p.SourceEpoch, p.outOfRange}); {
+		case err != nil && p.mayAskDeposedLeader(c.Now()):
+			a.retry(c, p, fmt.Errorf("broker %s leads in an older epoch than the copy has", a.options.Broker))
+			outdated = true
 		case err != nil:
 			a.retry(c, p, err)
 		case start.At > max(p.tail.next, p.reported) && (p.tail.next > 0 || p.Progress.CurrentAt() > 0) &&
@@ -120,6 +124,19 @@ func (a *Actor) onChecked(c *kit.Context, l *lane, cursors []*cursor, starts, en
 	if outdated {
 		c.Parent().Tell(Outdated{})
 	}
+}
+
+// deposedLeaderTime is how long a broker that was frozen may answer as the leader of a former epoch.
+const deposedLeaderTime = 10 * time.Second
+
+// mayAskDeposedLeader reports whether it is too early to take a leader with an older epoch than the copy's
+// for a source that has lost records.
+func (p *cursor) mayAskDeposedLeader(now time.Time) bool {
+	if p.SourceEpoch < 0 || p.SourceEpoch >= int32(p.tail.last.Epoch) {
+		return false
+	}
+	p.doubtedAt = cmp.Or(p.doubtedAt, now)
+	return now.Sub(p.doubtedAt).Abs() < deposedLeaderTime
 }
 
 // isPurged reports whether the source deletes the records of a partition only once they are processed. Kafka

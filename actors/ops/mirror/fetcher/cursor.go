@@ -47,6 +47,7 @@ type cursor struct {
 	tail     tail
 
 	outOfRange bool            // see bounds
+	doubtedAt  time.Time       // see mayAskDeposedLeader
 	reported   protocol.Offset // the end of the last loss that was reported
 	committed  protocol.Offset
 	// newest is the source's end in the last response. goal is an earlier one, so that a partition which never
