@@ -78,7 +78,11 @@ func (l *observedLog) after(truncation *image.Truncation) *observedLog {
 }
 
 func (s *mirrorSite) noteAck(write history.Write) {
-	log := s.logOf(write.Place)
+	log, topic := s.logOf(write.Place), s.image.Topic(write.Place.Topic)
+	if topic != nil && topic.Copy.Follows() && topic.Copy.Discards && log.truncated != 0 &&
+		write.Offset >= int64(topic.Partitions[write.Place.Partition].Truncation.End) {
+		return // The response was on its way while the drill was discarded. checkPrefix finds the record if it has stayed.
+	}
 	log.acks = append(log.acks, ackedRecord{write, s.scheduler.now})
 }
 
