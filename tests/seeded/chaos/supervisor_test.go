@@ -169,7 +169,8 @@ const enough = 300
 func expectCoverage(t *testing.T, b *table, seen, alone *seenMessages, total int) {
 	t.Helper()
 	for kind := range seen.all {
-		common := alone == nil || alone.all[kind] != nil
+		// The storage is the same on a single node, where chance decides whether a sorter ever needs a child.
+		common := alone == nil || alone.all[kind] != nil || strings.Contains(kind, "storage/")
 		if b.crashes(kind) == 0 && spared[kind] == "" && (total >= enough || !common) {
 			t.Errorf("no actor of the kind %s was crashed", kind)
 		}
