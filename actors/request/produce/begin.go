@@ -116,7 +116,8 @@ func (b *planner) begin() {
 }
 
 func (b *planner) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceResponseTopic) {
-	found, err := b.find(t)
+	described := b.describe(t)
+	found, err := b.find(t.Topic, described)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		one := &answer.Partitions[i]
@@ -127,7 +128,7 @@ func (b *planner) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceRespons
 		}
 		replica := found.Replica(p.Partition)
 		if replica == nil {
-			ref, err := b.missingReplica(t, p.Partition)
+			ref, err := b.missingReplica(described, p.Partition)
 			b.gather.refuse(ref, one, err)
 			continue
 		}
@@ -139,18 +140,22 @@ func (b *planner) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceRespons
 	}
 }
 
+// describe returns the topic as the metadata has it, or nil. The metadata decides whether a topic exists,
+// because the replicas of a deleted topic are still open for a moment after the deletion is acknowledged.
+func (b *planner) describe(t *kmsg.ProduceRequestTopic) *image.Topic {
+	if b.request.Version >= firstTopicIDs {
+		return b.env.Image().TopicByID(t.TopicID)
+	}
+	return b.env.Image().Topic(t.Topic)
+}
+
 // find authorizes the client and returns the local replicas of a topic, or nil if this node has none open.
-func (b *planner) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) {
+func (b *planner) find(name string, described *image.Topic) (found *partition.Topic, err error) {
 	if b.refusal != nil {
 		return nil, b.refusal
 	}
-	found, name := b.env.Replicas.Topic(t.Topic), t.Topic
-	if b.request.Version >= firstTopicIDs {
-		if found = b.env.Replicas.TopicByID(t.TopicID); found != nil {
-			name = found.Name
-		} else if elsewhere := b.env.Image().TopicByID(t.TopicID); elsewhere != nil {
-			name = elsewhere.Name
-		}
+	if described != nil {
+		found, name = b.env.Replicas.TopicByID(described.ID), described.Name
 	}
 	if name != "" {
 		if err := authorizeWrite(b.env, b.client, acl.Topic(name)); err != nil {
@@ -185,13 +190,9 @@ func (b *planner) ready(replica *partition.Replica) error {
 
 // missingReplica returns the error for a partition without a local replica, and identifies the partition if
 // it exists.
-func (b *planner) missingReplica(t *kmsg.ProduceRequestTopic, index int32) (partitionRef, error) {
-	current := b.env.Image()
-	topic := current.Topic(t.Topic)
-	if b.request.Version >= firstTopicIDs {
-		if topic = current.TopicByID(t.TopicID); topic == nil {
-			return partitionRef{}, protocol.Errorf(protocol.UnknownTopicID, "")
-		}
+func (b *planner) missingReplica(topic *image.Topic, index int32) (partitionRef, error) {
+	if topic == nil && b.request.Version >= firstTopicIDs {
+		return partitionRef{}, protocol.Errorf(protocol.UnknownTopicID, "")
 	}
 	p, exists := topic.Partition(index)
 	if !exists {

@@ -11,7 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
@@ -69,6 +71,41 @@ func TestEveryPartitionIsAnsweredOnce(t *testing.T) {
 	}
 	if got[1].BaseOffset != 7 || got[1].LogStartOffset != 2 || gather.Open() != 0 {
 		t.Fatalf("got %+v with %d open", got[1], gather.Open())
+	}
+}
+
+// The replicas of a deleted topic stay open until the replica manager has seen the deletion.
+func TestADeletedTopicTakesNoRecordWhileItsReplicasAreOpen(t *testing.T) {
+	b := requesttest.New(t, vfs.NewMem())
+	b.CreateTopic("orders", 1, nil)
+	id, sameName := requesttest.TopicID("orders"), requesttest.TopicID("other")
+	deleted, _ := b.Env.Image().Apply(&metadatapb.Command{
+		Kind: &metadatapb.Command_DeleteTopic{DeleteTopic: &metadatapb.DeleteTopic{Id: id[:]}},
+	})
+	createdAgain, _ := deleted.Apply(&metadatapb.Command{Kind: &metadatapb.Command_CreateTopic{
+		CreateTopic: &metadatapb.CreateTopic{
+			Name: "orders", Id: sameName[:], Partitions: []*metadatapb.Assignment{{Brokers: []int32{requesttest.NodeID}}},
+		},
+	}})
+	for _, test := range []struct {
+		current *image.Image
+		version int16
+		want    protocol.Code
+	}{
+		{deleted, 9, protocol.UnknownTopicOrPartition}, {deleted, firstTopicIDs, protocol.UnknownTopicID},
+		{createdAgain, 9, protocol.NotLeaderOrFollower}, {createdAgain, firstTopicIDs, protocol.UnknownTopicID},
+	} {
+		env, r := *b.Env, requestFor("orders", 1)
+		env.Image = func() *image.Image { return test.current }
+		body := r.Body.(*kmsg.ProduceRequest)
+		if body.Version = test.version; test.version >= firstTopicIDs {
+			body.Topics[0].Topic, body.Topics[0].TopicID = "", id
+		}
+		gather, proposals := Begin(&env, request.Client{}, r)
+		got := protocol.Code(gather.Response().Topics[0].Partitions[0].ErrorCode)
+		if len(proposals) != 0 || got != test.want {
+			t.Errorf("version %d: got %d proposals and %v, want none and %v", test.version, len(proposals), got, test.want)
+		}
 	}
 }
 
