@@ -174,8 +174,9 @@ bench: ## measure the broker alone and beside a minimal program (the floor); nee
 BEFORE  = before=$$(tests/compat/upgrade/build.sh 0.3.0) || exit
 LENGTHS := -rounds 3 -long-rounds 1 -fixed-rate-for 4s -sustained 12s -stored-mib 1024
 
-bench-publish: ## measure for the manual and the README, and rewrite their tables; needs root and 35 minutes
-	go run ./tests/bench/peers -scenarios published $(LENGTHS) -max-warm 100s \
+bench-publish: ## measure for the manual and the README, beside the last release, and rewrite their tables; needs root and 45 minutes
+	before=$$(tests/compat/upgrade/build.sh) || exit; \
+	  go run ./tests/bench/peers -scenarios published $(LENGTHS) -max-warm 100s -before "$$before" \
 	  -json tests/bench/published.json; status=$$?; go test -count=1 ./tests/bench/tables -update && exit $$status
 
 bench-scale: ## measure sustained rates, shards and disks beside Kafka and release 0.3.0, and print their goals; needs root

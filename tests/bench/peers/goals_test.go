@@ -86,8 +86,8 @@ func TestSetsRunOnlyTheSystemsThatTheyCompare(t *testing.T) {
 		},
 		scaleSet: {"serial": "chronik before floor ", "sustained-p6": "chronik kafka ", "consume-behind": ""},
 		"published,scale": {
-			"serial": "chronik before kafka kafka-flush nats floor ", "consume-behind": "chronik kafka ",
-			"small-batches-rf3": "chronik before ", "four-disks": "chronik ", "steady-p100": "",
+			"serial": "chronik before kafka kafka-flush nats floor ", "consume-behind": "chronik before kafka ",
+			"small-batches-rf3": "chronik before ", "four-disks": "chronik before ", "steady-p100": "",
 		},
 		"scale,sustained-p6": {"sustained-p6": "chronik before kafka ", "sustained-p1000": "chronik kafka "},
 	} {

@@ -235,6 +235,7 @@ func (b *bench) report(interrupted bool) error {
 	r, err := b.result(interrupted)
 	printTable(os.Stdout, b.rows, b.systems)
 	printFailures(os.Stdout, b.failures)
+	printWorseThanBefore(os.Stdout, b.rows)
 	printActorUsage(os.Stdout, b.kinds)
 	printGoals(os.Stdout, r.Goals, b.wanted)
 	fmt.Println()

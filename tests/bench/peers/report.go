@@ -116,6 +116,25 @@ func regressions(rows []row) []string {
 	return all
 }
 
+// tolerance is the share by which a figure may be worse than that of the build of -before.
+const tolerance = 0.05
+
+// printWorseThanBefore lists the rows that are beyond the tolerance in every round.
+func printWorseThanBefore(w io.Writer, rows []row) {
+	for i := range rows {
+		r := &rows[i]
+		ratio, compared := r.Ratios[beforeName]
+		best, bound := ratio.Low, 1+tolerance
+		if r.HigherIsBetter {
+			best, bound = ratio.High, 1-tolerance
+		}
+		if compared && !r.within(best, bound) {
+			fmt.Fprintf(w, "\n%s: %s is worse than before in %d of %[3]d rounds: x %s\n",
+				r.Scenario, r.Figure, min(len(r.Runs[chronikName]), len(r.Runs[beforeName])), ratio)
+		}
+	}
+}
+
 // printTable writes all rows, as Markdown.
 func printTable(w io.Writer, rows []row, systems []string) {
 	fmt.Fprint(w, "\n| scenario | figure |")

@@ -102,6 +102,24 @@ func TestToolsAreUnderstood(t *testing.T) {
 	}
 }
 
+func TestOnlyARowThatIsWorseInEveryRoundIsListed(t *testing.T) {
+	for _, test := range []struct {
+		higherIsBetter bool
+		low, high      float64
+		listed         bool
+	}{
+		{true, 0.5, 0.94, true}, {true, 0.5, 0.96, false}, {true, 1.1, 1.2, false},
+		{false, 1.06, 2, true}, {false, 1.04, 2, false}, {false, 0.5, 0.6, false},
+	} {
+		var text strings.Builder
+		ratios := map[string]ratio{beforeName: {spread: spread{Low: test.low, High: test.high}}}
+		printWorseThanBefore(&text, []row{{HigherIsBetter: test.higherIsBetter, Ratios: ratios}, {HigherIsBetter: true}})
+		if listed := text.Len() > 0; listed != test.listed {
+			t.Errorf("%+v: got %q", test, text.String())
+		}
+	}
+}
+
 func TestPublishedScenariosExistAndSupportTheirSystems(t *testing.T) {
 	for name, systems := range published {
 		chosen, err := choose(name)

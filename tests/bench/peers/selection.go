@@ -12,7 +12,7 @@ import (
 )
 
 // published names the scenarios of docs/internals/performance.md, each with the systems that its tables
-// compare Chronik with. Package tests/bench/tables chooses the rows.
+// compare Chronik with. Package tests/bench/tables chooses the rows. The build of -before runs all of them.
 var published = map[string][]string{
 	"idle-1": {kafkaName, natsName}, "start": {kafkaName, natsName},
 	"produce-1k": {kafkaName, flushName, floorName, natsName}, "produce-p100": {kafkaName},
@@ -42,7 +42,7 @@ var goalSets = map[string][]goal{
 // set, or if that is neither publishedSet nor one of goalSets.
 func systemsIn(set, scenario string) (systems []string) {
 	if others, found := published[scenario]; found && set == publishedSet {
-		return append([]string{chronikName}, others...)
+		return append([]string{chronikName, beforeName}, others...)
 	}
 	for _, g := range goalSets[set] {
 		if g.scenario == scenario || g.baseline == scenario {
