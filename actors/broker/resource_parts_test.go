@@ -11,12 +11,20 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/frontend/listener"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/eventlog"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/shard"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 func TestNoEndpointIsRegisteredBeforeAdmissionAndAllPorts(t *testing.T) {
@@ -106,5 +114,59 @@ func TestHTTPTakesLoginsOnlyIfAListenerDoes(t *testing.T) {
 		if got := s.httpLogins()(view.policy.State()); (got != nil) != (mechanisms != nil) {
 			t.Errorf("with %v: got %v", mechanisms, got)
 		}
+	}
+}
+
+func TestCoordinatorsArePromptedUntilBothKindsHaveLoadedTheirLogs(t *testing.T) {
+	o, table := newPartOwner(t), partition.NewTable()
+	groups := spawnRecipient[coordinatorkit.Look](o, nameGroups)
+	transactions := spawnRecipient[coordinatorkit.Look](o, nameTransactions)
+	cs := coordinators{env: &request.Env{
+		Replicas: table, Groups: o.self.Child(nameGroups), Transactions: o.self.Child(nameTransactions),
+	}}
+	check := func(when string, want bool, prompts int) {
+		t.Helper()
+		if got := cs.checkLoaded(); got != want || len(*groups) != prompts || len(*transactions) != prompts {
+			t.Errorf("%s: got %t after %d and %d prompts, want %t after %d", when, got, len(*groups),
+				len(*transactions), want, prompts)
+		}
+	}
+	lead := func(topic string, id image.TopicID) { // Only the actor of a replica publishes its leadership.
+		replica := partition.NewReplica(topic, id, 0, 1, new(partition.Config))
+		table.Put(&partition.Topic{Name: topic, ID: id, Replicas: []*partition.Replica{replica}})
+		options := &partition.Options{Raft: kit.AddressFor("raft", func(any) {})}
+		o.do(func(c *kit.Context) {
+			c.Spawn(replica.Name(), partition.Spec(replica, options)).
+				Tell(group.LeaderChanged{Leader: uint64(image.NewReplicaID(1, 1)), Term: 3, Ready: true})
+		})
+	}
+	check("without the topics", true, 0)
+	lead(image.OffsetsTopic, image.TopicID{1})
+	check("while groups load", false, 1)
+	cs.groups.Note(0, 3)
+	check("with the groups", true, 1)
+	lead(image.TransactionsTopic, image.TopicID{2})
+	check("while transactions load", false, 2)
+	cs.transactions.Note(0, 3)
+	check("with both", true, 2)
+}
+
+func TestANodeWithoutABucketDeletesOnlyItsCachedRemoteSegments(t *testing.T) {
+	fs := vfs.NewMem()
+	dir, err := datadir.Open(fs, "data", 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache := dir.Path(cacheDir)
+	if err := errors.Join(vfs.MkdirAllSync(fs, cache), vfs.WriteFileSync(fs, cache+"/notes.txt", nil),
+		vfs.WriteFileSync(fs, cache+"/part-1-00000000000000000000.log", nil)); err != nil {
+		t.Fatal(err)
+	}
+	r := remote{options: &Options{FS: fs}}
+	if err := r.open(&nodeStorage{home: &shard.Shard{Dir: dir}}, kit.Address{}); err != nil || r.hasBucket() {
+		t.Errorf("got %v, and a bucket: %t", err, r.hasBucket())
+	}
+	if names, err := fs.List(cache); err != nil || !slices.Equal(names, []string{"notes.txt"}) {
+		t.Errorf("got %q and %v, want only the foreign file", names, err)
 	}
 }

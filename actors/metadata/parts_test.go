@@ -298,3 +298,13 @@ func TestTheVotersArePolledUntilAllArePromoted(t *testing.T) {
 		}
 	})
 }
+
+func TestAReplicaIsNotIdleBeforeItsStatusIsKnown(t *testing.T) {
+	var o observed
+	if o.isIdle() {
+		t.Error("a replica that the host has not started is idle")
+	}
+	if o.status = new(group.Status); !o.isIdle() {
+		t.Error("a replica without entries has some to apply")
+	}
+}

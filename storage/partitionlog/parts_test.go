@@ -143,3 +143,49 @@ func TestReceiverReturnsOnlyTheMissingBatches(t *testing.T) {
 		t.Errorf("got %v for producers before the last batch", err)
 	}
 }
+
+func TestAFutureLogNeverGetsTheDirectoryThatTheLastStateMayName(t *testing.T) {
+	for last, want := range []format.FutureID{1, 2, 1} {
+		f, r := &files{fs: newMem(t), dir: testDir}, futureLog{last: format.FutureID(last)}
+		for range 2 { // A transfer that begins again has written no State.
+			must(t, r.start(f, smallConfig(), &View{}, 10))
+			if r.number != want || r.log.files.dir != want.Dir(testDir) {
+				t.Errorf("after id %d: got id %d in %s, want id %d", last, r.number, r.log.files.dir, want)
+			}
+		}
+		r.abort()
+	}
+}
+
+func TestAFutureLogIsDeletedOnceTheCurrentLogHasOvertakenIt(t *testing.T) {
+	const sendersEnd = 10
+	for _, test := range []struct {
+		name               string
+		before, start, end protocol.Offset // the end when the transfer began, and the bounds at the checkpoint
+		isWhole, isDeleted bool
+	}{
+		{name: "behind", before: 5, end: 9},
+		{name: "unchanged", before: 10, end: 10},
+		{name: "caught up", before: 5, end: 10, isDeleted: true},
+		{name: "trimmed", before: 10, start: 1, end: 10, isDeleted: true},
+		{name: "caught up with a whole copy", before: 5, end: 10, isWhole: true},
+		{name: "ahead of a whole copy", before: 5, end: 11, isWhole: true, isDeleted: true},
+	} {
+		var r futureLog
+		f := &files{fs: newMem(t), dir: testDir}
+		must(t, r.start(f, smallConfig(), &View{end: test.before}, sendersEnd))
+		must(t, f.fs.MkdirAll(r.number.Dir(testDir))) // An empty log has no directory yet.
+		if test.isWhole {
+			r.whole = r.number.Bit()
+		}
+		must(t, r.dropStale(&format.State{Start: test.start, End: test.end}, f))
+		_, err := f.fs.Stat(r.number.Dir(testDir))
+		if (r.log == nil) != test.isDeleted || vfs.IsNotExist(err) != test.isDeleted {
+			t.Errorf("%s: the log is open: %t, and its directory gives %v", test.name, r.log != nil, err)
+		}
+		if mayBePromoted := r.whole != 0; mayBePromoted != (test.isWhole && !test.isDeleted) {
+			t.Errorf("%s: the log may be promoted: %t", test.name, mayBePromoted)
+		}
+		r.abort()
+	}
+}

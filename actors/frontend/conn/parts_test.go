@@ -2,13 +2,17 @@ package conn
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -83,5 +87,88 @@ func TestAPooledConnectionHasNoOrder(t *testing.T) {
 	o := connectionOrder{oldHandshake: true}
 	if o.of(&kmsg.TxnOffsetCommitRequest{Version: 3}) != nil || o.of(&kmsg.TxnOffsetCommitRequest{}) == nil {
 		t.Error("only a flexible request after the old handshake is unordered")
+	}
+}
+
+// spawnOwner starts an actor that stands in for the Actor of a part. It runs each func(*kit.Context) that it
+// is told, and passes other messages to receive.
+func spawnOwner(t *testing.T, receive func(message any)) (kit.Address, *kittest.Clock) {
+	system, clock := kittest.NewInline(t)
+	return system.Spawn("owner", kit.Spec{New: func() kit.Actor {
+		return kit.Func(func(c *kit.Context) {
+			if run, is := c.Message().(func(*kit.Context)); is {
+				run(c)
+			} else {
+				receive(c.Message())
+			}
+		})
+	}}), clock
+}
+
+// noting returns the spec of a child that adds its name to names for each message of type M.
+func noting[M any](names *[]string) kit.Spec {
+	return kit.Spec{New: func() kit.Actor {
+		return kit.Func(func(c *kit.Context) {
+			if _, is := c.Message().(M); is {
+				*names = append(*names, c.Self().Name())
+			}
+		})
+	}}
+}
+
+func TestChildrenOfAReusedCorrelationIDHaveDistinctNames(t *testing.T) {
+	owner, _ := spawnOwner(t, func(any) {})
+	s := children{throttle: new(throttle)}
+	var started []string
+	for _, correlation := range []int32{7, 7, -1} {
+		owner.Tell(func(c *kit.Context) { s.spawn(c, "call", correlation, noting[kit.Started](&started)) })
+	}
+	if want := []string{"call-7.1", "call-7.2", "call-4294967295.3"}; !slices.Equal(started, want) {
+		t.Errorf("got %q, want %q", started, want)
+	}
+}
+
+func TestOnlyTheFetchersAmongTheChildrenAreTold(t *testing.T) {
+	owner, _ := spawnOwner(t, func(any) {})
+	s := children{throttle: new(throttle)}
+	var told []string
+	var call kit.Address
+	owner.Tell(func(c *kit.Context) {
+		call = s.spawn(c, "call", 1, noting[fetch.Hurry](&told))
+		s.fetcher = s.spawn(c, "fetch", 1, noting[fetch.Hurry](&told))
+	})
+	s.tellFetchers(fetch.Hurry{})
+	owner.Tell(func(c *kit.Context) { s.shareFetcher = s.spawn(c, "share", 1, noting[fetch.Hurry](&told)) })
+	s.tellFetchers(fetch.Hurry{})
+	if want := []string{"fetch-1.2", "fetch-1.2", "share-1.3"}; !slices.Equal(told, want) {
+		t.Errorf("got %q, want %q", told, want)
+	}
+	if s.isFetcher(call) || !s.isFetcher(s.fetcher) || !s.isFetcher(s.shareFetcher) {
+		t.Error("the fetchers are exactly the fetch actor and the share actor")
+	}
+}
+
+func TestEachStepOfAGracefulCloseHasItsOwnDeadlineAndChecks(t *testing.T) {
+	deadlines := 0
+	owner, clock := spawnOwner(t, func(message any) {
+		if _, is := message.(closeDeadline); is {
+			deadlines++
+		}
+	})
+	var g gracefulClose
+	for step, delay := range []time.Duration{5 * request.CheckInterval, lingerTime} {
+		owner.Tell(func(c *kit.Context) { g.start(c, delay) })
+		if clock.Advance(delay - time.Millisecond); deadlines != step {
+			t.Errorf("%v: the deadline comes early", delay)
+		}
+		if clock.Advance(time.Millisecond); deadlines != step+1 {
+			t.Errorf("%v: got %d deadlines, want %d", delay, deadlines, step+1)
+		}
+		// The checks stand in for a lost deadline. They allow two intervals more than the delay.
+		for check, last := 1, int(delay/request.CheckInterval)+3; check <= last; check++ {
+			if got := g.checks.Overdue(g.within); got != (check == last) {
+				t.Errorf("%v: got %t at check %d of %d", delay, got, check, last)
+			}
+		}
 	}
 }
