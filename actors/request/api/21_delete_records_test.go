@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/request/api/internal/topics"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -49,6 +50,20 @@ func TestDeleteRecordsRaisesTheLogStart(t *testing.T) {
 		h.wantDeleted("to the high watermark", at(-1), protocol.None, 6)
 		h.wantOffset("earliest", listing(11, -2), 6, -1, 5)
 	}
+}
+
+// The replicas of a deleted topic stay open until the replica manager has seen the deletion.
+func TestNoRequestReachesTheReplicasOfADeletedTopic(t *testing.T) {
+	h := orders(t)
+	id := h.image.Topic("orders").ID
+	h.apply(&metadatapb.Command{Kind: &metadatapb.Command_DeleteTopic{DeleteTopic: &metadatapb.DeleteTopic{Id: id[:]}}})
+	h.wantDeleted("deleted", deletion("orders", 0, 2), protocol.UnknownTopicOrPartition, -1)
+
+	id[0]++
+	h.apply(&metadatapb.Command{Kind: &metadatapb.Command_CreateTopic{CreateTopic: &metadatapb.CreateTopic{
+		Name: "orders", Id: id[:], Partitions: []*metadatapb.Assignment{{Brokers: []int32{hostNode}}},
+	}}})
+	h.wantDeleted("created again", deletion("orders", 0, 2), protocol.NotLeaderOrFollower, -1)
 }
 
 // TestDeleteRecordsWithoutATimeout: who does not want to wait for others wants his records deleted all the same.

@@ -13,15 +13,16 @@ import (
 
 // Replica returns the local replica of a partition. If there is none, the code is UNKNOWN_TOPIC_OR_PARTITION
 // for a partition that does not exist, and NOT_LEADER_OR_FOLLOWER for one that is on other brokers or not
-// open yet.
+// open yet. The image is asked first, because the replicas of a deleted topic stay open for a moment.
 func (v ClusterView) Replica(topic string, index int32) (*partition.Replica, protocol.Code) {
-	if replica := v.Env.Replicas.Lookup(topic, index); replica != nil {
+	described := v.Image.Topic(topic)
+	if _, exists := described.Partition(index); !exists {
+		return nil, protocol.UnknownTopicOrPartition
+	}
+	if replica := v.LocalTopic(described).Replica(index); replica != nil {
 		return replica, protocol.None
 	}
-	if _, exists := v.Image.Topic(topic).Partition(index); exists {
-		return nil, protocol.NotLeaderOrFollower
-	}
-	return nil, protocol.UnknownTopicOrPartition
+	return nil, protocol.NotLeaderOrFollower
 }
 
 // ReplicaState is a snapshot of the leadership and the log of a local replica.
