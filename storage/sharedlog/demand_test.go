@@ -83,6 +83,36 @@ func TestReadAheadGoesThroughTheNextFilesOnce(t *testing.T) {
 	}
 }
 
+func TestLargeBatchesAreReadAheadOnlyBesideWritesAndByOneZone(t *testing.T) {
+	const large = 2 * spanBytes
+	f := newFixture(t)
+	f.fillFiles(5)
+	first, err := f.Find(1, 0)
+	f.must(err)
+	f.streams.added.Store(0)
+	for _, step := range []struct {
+		what          string
+		written, mean int
+		isCold        bool
+		zones         int
+	}{
+		{"an idle disk", 0, large, true, 0},
+		{"few writes", spanBytes * 3 / 4, large, true, 0},
+		{"as few writes again", spanBytes * 3 / 4, large, true, 0},
+		{"a cached read beside many writes", large, large, false, 0},
+		{"a cold read after them", 0, large, true, 1},
+		{"the same zone again", large, large, true, 1},
+		{"small batches on an idle disk", 0, SendBytes, false, 2},
+	} {
+		for range step.written / SendBytes {
+			f.write(2, SendBytes)
+		}
+		if f.readAheadOfDense(&first, int64(step.mean), 1, step.isCold); len(f.demand.young) != step.zones {
+			t.Fatalf("%s: %d zones are read ahead, want %d", step.what, len(f.demand.young), step.zones)
+		}
+	}
+}
+
 func TestRepairsOfSeveralPartitionsReadTheirFilesOnce(t *testing.T) {
 	const groups, rounds = 50, 20
 	f := newFixture(t)

@@ -38,7 +38,7 @@ func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) (nee
 	}
 	end := last.At + Address(last.Size)
 	if zones, isDense := d.note(batches, isCold || wasAsked, slow); isDense {
-		p.store.readAhead(last, min(max(zones, minZonesAhead), p.store.buffers.zonesAhead()))
+		p.store.readAheadOfDense(last, (end-first.At)/Address(len(batches)), zones, isCold)
 	} else if isSlow {
 		if !wasAsked {
 			asked = end
@@ -46,6 +46,17 @@ func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) (nee
 		d.setAhead(group, last.At, p.store.prefetchBatches(group, max(asked, end), end+readsAhead*(end-first.At)))
 	}
 	return isCold || wasAsked
+}
+
+// readAheadOfDense follows a read of so many dense zones. Large batches are left to the kernel's read-ahead,
+// whose large pages need a fifth less CPU time, unless its few requests wait behind writes. Then only their
+// own zone is read, since a longer queue of reads would take the disk from the producers.
+func (s *Store) readAheadOfDense(last *Batch, meanBytes int64, zones int, isCold bool) {
+	if meanBytes <= spanBytes {
+		s.readAhead(last, min(max(zones, minZonesAhead), s.buffers.zonesAhead()))
+	} else if isCold && s.streams.added.Swap(0) > spanBytes {
+		s.readAhead(last, 0)
+	}
 }
 
 // prefetchBatches asks the disk for the batches of a group between two addresses, and returns up to where it

@@ -112,6 +112,7 @@ func (t *streamTable) addTo(st *stream, f *file, b *placed) {
 	}
 	st.runs[len(st.runs)-1].push(b)
 	t.end += Address(b.size)
+	t.added.Add(int64(b.size))
 	f.extent.Store(b.position + b.size)
 }
 

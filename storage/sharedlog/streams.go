@@ -3,6 +3,7 @@ package sharedlog
 import (
 	"iter"
 	"sync"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -11,7 +12,8 @@ import (
 // that readers of other groups could hold.
 type streamTable struct {
 	byGroup sync.Map
-	end     Address // above all addresses so far; only the owner of the WAL adds batches
+	end     Address      // above all addresses so far; only the owner of the WAL adds batches
+	added   atomic.Int64 // bytes since the last read of large batches from the disk
 }
 
 // get returns nil for a group without batches.
