@@ -13,7 +13,8 @@ import (
 // The Store counts how much of each zone of a file readers want, from the first read that needs the disk on.
 //
 //	within a few seconds they want   then
-//	half of a zone or more           it and the next zones are read ahead in order, for all partitions at once
+//	half of a zone or more           it and the next zones are read ahead in order, for all partitions at once;
+//	                                 readAheadOfDense has the exception for large batches
 //	repairs of several partitions    it is read in order, for all partitions at once
 //	less                             a group's next small batches are read ahead, and are worth sorting
 const (

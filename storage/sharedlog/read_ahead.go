@@ -50,7 +50,8 @@ func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) (nee
 
 // readAheadOfDense follows a read of so many dense zones. Large batches are left to the kernel's read-ahead,
 // whose large pages need a fifth less CPU time, unless its few requests wait behind writes. Then only their
-// own zone is read, since a longer queue of reads would take the disk from the producers.
+// own zone is read, since a longer queue of reads would take the disk from the producers. The writes of other
+// shards on the same disk are not seen.
 func (s *Store) readAheadOfDense(last *Batch, meanBytes int64, zones int, isCold bool) {
 	if meanBytes <= spanBytes {
 		s.readAhead(last, min(max(zones, minZonesAhead), s.buffers.zonesAhead()))

@@ -53,7 +53,7 @@ func TestDeleteRecordsRaisesTheLogStart(t *testing.T) {
 }
 
 // The replicas of a deleted topic stay open until the replica manager has seen the deletion.
-func TestNoRequestReachesTheReplicasOfADeletedTopic(t *testing.T) {
+func TestDeleteRecordsDoesNotReachTheReplicasOfADeletedTopic(t *testing.T) {
 	h := orders(t)
 	id := h.image.Topic("orders").ID
 	h.apply(&metadatapb.Command{Kind: &metadatapb.Command_DeleteTopic{DeleteTopic: &metadatapb.DeleteTopic{Id: id[:]}}})
