@@ -151,25 +151,25 @@ func TestFilesThatWereMovedAreNoProblem(t *testing.T) {
 
 func TestAMajorityOfCopiesReportsWhatNobodyCanConfirm(t *testing.T) {
 	const report = "has started from copied files, and the nodes [3] are gone"
-	for name, test := range map[string]func(one, three *node){
-		"the third is removed": func(one, _ *node) {
+	for name, test := range map[string]func(one, two, three *node){
+		"the third is removed": func(one, _, _ *node) {
 			one.change("remove-node", admin.RemoveNode{ID: 3, FewerReplicas: true})
 			one.hasProblem(report)
 		},
-		"the third gets a new disk": func(one, three *node) {
+		"the third gets a new disk": func(one, _, three *node) {
 			serve(three.wipe())
 			one.hasProblem(report)
 		},
-		"a fourth joins, and the third is removed": func(one, _ *node) {
+		"a fourth joins, and the third is removed": func(one, two, _ *node) {
 			serve(one.w.node(4, "node-1"))
 			time.Sleep(5 * time.Second)
-			stop(one)
-			serve(one)
+			stop(one, two) // Both start knowing the fourth, whose word must confirm neither.
+			serve(one, two)
 			time.Sleep(5 * time.Second)
 			one.change("remove-node", admin.RemoveNode{ID: 3, FewerReplicas: true})
-			one.hasProblem("node 1 " + report)
+			one.hasProblem(report) // The first copy that reports it may confirm the other.
 		},
-		"the third returns": func(one, three *node) {
+		"the third returns": func(one, _, three *node) {
 			three.start()
 			one.w.until("the copy is refused", func() error {
 				if err := one.Failure(); err == nil || !strings.Contains(err.Error(), "has served clients on an older") {
@@ -195,7 +195,7 @@ func TestAMajorityOfCopiesReportsWhatNobodyCanConfirm(t *testing.T) {
 					serve(one, two)
 					one.hasProblem("runs on copied files")
 				}
-				test(one, three)
+				test(one, two, three)
 			})
 		})
 	}
