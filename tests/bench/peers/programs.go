@@ -41,7 +41,36 @@ func (b *bench) prepare(ctx context.Context) error {
 	if b.certificate, err = certificate(dir); err != nil {
 		return err
 	}
-	return b.buildPrograms(ctx)
+	if err := b.buildPrograms(ctx); err != nil {
+		return err
+	}
+	for _, broker := range []string{b.programs.server, b.programs.before, b.programs.nats} {
+		if broker == "" {
+			continue
+		}
+		if err := evictProgram(broker); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// evictProgram drops a binary from the page cache, so that it is paged in as after a reboot. A binary that
+// was just linked or copied lies there in larger folios, which adds up to 20 MiB to the RSS of its process.
+func evictProgram(path string) error {
+	path, err := exec.LookPath(path)
+	if err != nil {
+		return err
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if err := file.Sync(); err != nil { // The kernel keeps dirty pages.
+		return err
+	}
+	return unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
 }
 
 // buildPrograms builds and fetches the programs of the systems that take part.

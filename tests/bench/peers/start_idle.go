@@ -54,15 +54,14 @@ func idleScenarios() []scenario {
 	var all []scenario
 	for _, partitions := range []int{1, 1000, maxPartitions} {
 		var others []string
-		run := idle
 		if partitions == 1 {
-			others, run = []string{natsName, "nats-always"}, idleBriefly
+			others = []string{natsName, "nats-always"}
 		}
 		all = append(all, scenario{
 			name: fmt.Sprintf("idle-%d", partitions), on: testbedFor(partitions), cold: true, others: others,
 			metrics: []metric{{figure: "CPU", unit: "% of a core"}, {figure: "RSS", unit: "MiB"}},
 			about:   fmt.Sprintf("a node that holds %d empty partitions", partitions),
-			fixture: idleFixture(partitions), run: run,
+			fixture: idleFixture(partitions), run: idle,
 		})
 	}
 	return all
@@ -78,13 +77,9 @@ func idleFixture(partitions int) func(context.Context, *bench, *system) (cleanup
 	}
 }
 
+// idle waits at least for the idle time, because an idle node does some work only every few seconds.
 func idle(ctx context.Context, b *bench, s *system) (figures, error) {
-	return idleFor(ctx, s, b.duration)
-}
-
-// idleBriefly is enough where the memory matters, and not the CPU use.
-func idleBriefly(ctx context.Context, b *bench, s *system) (figures, error) {
-	return idleFor(ctx, s, b.duration/3)
+	return idleFor(ctx, s, max(b.duration, b.sizes.idleTime))
 }
 
 // idleFor measures the CPU use of the nodes over a duration, and the largest RSS at its end.
