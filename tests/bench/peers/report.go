@@ -119,20 +119,30 @@ func regressions(rows []row) []string {
 // tolerance is the share by which a figure may be worse than that of the build of -before.
 const tolerance = 0.05
 
-// printWorseThanBefore lists the rows that are beyond the tolerance in every round.
+// printWorseThanBefore lists the rows that are beyond the tolerance in every round. It leaves out the busiest
+// serial stage, which for the build of -before is always the WAL actor.
 func printWorseThanBefore(w io.Writer, rows []row) {
 	for i := range rows {
-		r := &rows[i]
-		ratio, compared := r.Ratios[beforeName]
-		best, bound := ratio.Low, 1+tolerance
-		if r.HigherIsBetter {
-			best, bound = ratio.High, 1-tolerance
-		}
-		if compared && !r.within(best, bound) {
-			fmt.Fprintf(w, "\n%s: %s is worse than before in %d of %[3]d rounds: x %s\n",
-				r.Scenario, r.Figure, min(len(r.Runs[chronikName]), len(r.Runs[beforeName])), ratio)
+		if r := &rows[i]; r.Figure != busiestStage && r.isWorseThanBefore() {
+			fmt.Fprintf(w, "\n%s: %s is worse than before in every round: %s against %s\n",
+				r.Scenario, r.Figure, spreadOf(r.Runs[chronikName]), spreadOf(r.Runs[beforeName]))
 		}
 	}
+}
+
+// isWorseThanBefore compares the figures and not their ratios, because a figure of 0 has no ratio.
+func (r *row) isWorseThanBefore() bool {
+	own, before, factor := r.Runs[chronikName], r.Runs[beforeName], 1+tolerance
+	if r.HigherIsBetter {
+		factor = 1 - tolerance
+	}
+	rounds := min(len(own), len(before))
+	for i := range rounds {
+		if r.within(own[i], before[i]*factor) {
+			return false
+		}
+	}
+	return rounds > 0
 }
 
 // printTable writes all rows, as Markdown.

@@ -103,17 +103,31 @@ func TestToolsAreUnderstood(t *testing.T) {
 }
 
 func TestOnlyARowThatIsWorseInEveryRoundIsListed(t *testing.T) {
+	cpu, rate := metric{figure: "CPU"}, metric{figure: "throughput", higherIsBetter: true}
 	for _, test := range []struct {
-		higherIsBetter bool
-		low, high      float64
-		listed         bool
+		metric      metric
+		own, before []float64
+		listed      bool
 	}{
-		{true, 0.5, 0.94, true}, {true, 0.5, 0.96, false}, {true, 1.1, 1.2, false},
-		{false, 1.06, 2, true}, {false, 1.04, 2, false}, {false, 0.5, 0.6, false},
+		{cpu, []float64{106, 130}, []float64{100, 100}, true},
+		{cpu, []float64{104, 200}, []float64{100, 100}, false},
+		{cpu, []float64{50, 60}, []float64{100, 100}, false},
+		{cpu, []float64{106, 130}, nil, false},
+		{rate, []float64{50, 94}, []float64{100, 100}, true},
+		{rate, []float64{50, 96}, []float64{100, 100}, false},
+		{rate, []float64{150, 200}, []float64{100, 100}, false},
+		{metric{figure: "records lost"}, []float64{500, 500}, []float64{0, 0}, true},
+		{metric{figure: "records lost"}, []float64{0, 2}, []float64{0, 1}, false},
+		{metric{figure: busiestStage}, []float64{2}, []float64{1}, false},
 	} {
+		runs := map[string][]figures{}
+		for system, values := range map[string][]float64{chronikName: test.own, beforeName: test.before} {
+			for _, value := range values {
+				runs[system] = append(runs[system], figures{test.metric.figure: value})
+			}
+		}
 		var text strings.Builder
-		ratios := map[string]ratio{beforeName: {spread: spread{Low: test.low, High: test.high}}}
-		printWorseThanBefore(&text, []row{{HigherIsBetter: test.higherIsBetter, Ratios: ratios}, {HigherIsBetter: true}})
+		printWorseThanBefore(&text, rowsOf(&scenario{metrics: []metric{test.metric}}, runs))
 		if listed := text.Len() > 0; listed != test.listed {
 			t.Errorf("%+v: got %q", test, text.String())
 		}
