@@ -109,10 +109,10 @@ func (s *State) whyNotRestored(i *image.Image, saved Saved, dynamic bool) string
 		return "this cluster has its own value"
 	case protects && r.isWeaker(saved.Value, current.Value):
 		return "it would weaken this cluster"
-	case dynamic: // It has Kafka's bounds, which the caller checks.
-		return ""
 	case r.grows && magnitude(saved.Value) > int64(i.MemberCount()):
 		return "this cluster has too few nodes"
+	case dynamic: // It has Kafka's bounds, which the caller checks.
+		return ""
 	}
 	if _, err := s.validate(saved.Key, saved.Value); err != nil {
 		return err.Error()

@@ -51,6 +51,23 @@ func TestARestoreFillsInSettingsAndWeakensNone(t *testing.T) {
 	}
 }
 
+func TestARestoreAsksForNoMoreReplicasThanThereAreNodes(t *testing.T) {
+	s := &State{Policy: Found(map[int32]Declaration{1: {}}), Config: config.Default(), revision: "1"}
+	for key, r := range rules {
+		if !r.grows {
+			continue
+		}
+		for _, origin := range []string{FromCommand, Inherited} {
+			plan := s.Restore(image.New(), []Saved{{Key: key, Value: "2", Origin: origin}})
+			isDynamic := origin == FromCommand && r.isDynamic()
+			if !slices.Equal(plan.Skipped, []string{key + "=2 (this cluster has too few nodes)"}) ||
+				plan.Changed || slices.Contains(plan.Omitted, r.kafka) != isDynamic {
+				t.Errorf("%s, %s: got %+v, want it left out", key, origin, plan)
+			}
+		}
+	}
+}
+
 func keysOfPhrases(phrases []string) (keys []string) {
 	for _, phrase := range phrases {
 		key, _, _ := strings.Cut(phrase, "=")
