@@ -177,12 +177,9 @@ func (a *Actor) resolver() resolver {
 // missingReplica returns the error code for a partition without a local replica, and the partition's leader
 // if it is known.
 func (a *Actor) missingReplica(k key) (protocol.Code, *partition.Leadership) {
-	current := a.env.Image()
-	topic := current.Topic(k.topic)
-	if k.topic == "" {
-		if topic = current.TopicByID(k.id); topic == nil {
-			return protocol.UnknownTopicID, nil
-		}
+	topic := describe(a.env.Image(), k)
+	if topic == nil && k.topic == "" {
+		return protocol.UnknownTopicID, nil
 	}
 	p, exists := topic.Partition(k.partition)
 	if !exists {

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
@@ -116,8 +117,8 @@ type resolver struct {
 // item returns the item of an entry.
 func (r *resolver) item(e *entry) item {
 	if r.topic == nil || r.last.topic != e.topic || r.last.id != e.id {
-		r.last, r.topic = e.key, r.find(e.key)
-		r.refused = r.authorize(e.key)
+		r.last = e.key
+		r.topic, r.refused = r.find(e.key)
 	}
 	if r.refused != protocol.None {
 		return item{entry: e, params: e.params, env: r.env, result: failed(r.refused)}
@@ -129,24 +130,24 @@ func (r *resolver) item(e *entry) item {
 	return item{entry: e, params: e.params, env: r.env, elsewhere: leadership, result: failed(code)}
 }
 
-// authorize returns the authorization error if the client may not read a topic. An unknown topic id passes
-// here and is later reported as unknown.
-func (r *resolver) authorize(k key) protocol.Code {
+// find returns the local replicas of a topic, and the authorization error if the client may not read it. An
+// unknown topic id passes here and is later reported as unknown. The metadata decides whether a topic exists,
+// because the replicas of a deleted topic are still open for a moment after the deletion is acknowledged.
+func (r *resolver) find(k key) (found *partition.Topic, refused protocol.Code) {
 	name := k.topic
-	if r.topic != nil {
-		name = r.topic.Name
-	} else if known := r.env.Image().TopicByID(k.id); known != nil {
-		name = known.Name
+	if described := describe(r.env.Image(), k); described != nil {
+		found, name = r.env.Replicas.TopicByID(described.ID), described.Name
 	}
 	if name == "" {
-		return protocol.None
+		return nil, protocol.None
 	}
-	return r.env.Refusal(r.client, acl.Read, acl.Topic(name))
+	return found, r.env.Refusal(r.client, acl.Read, acl.Topic(name))
 }
 
-func (r *resolver) find(k key) *partition.Topic {
-	if k.id != [16]byte{} || k.topic == "" {
-		return r.env.Replicas.TopicByID(k.id)
+// describe returns the topic of a partition as the metadata has it, or nil.
+func describe(current *image.Image, k key) *image.Topic {
+	if k.topic == "" {
+		return current.TopicByID(k.id)
 	}
-	return r.env.Replicas.Topic(k.topic)
+	return current.Topic(k.topic)
 }
