@@ -4,10 +4,12 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
 )
 
 const (
-	// idleCheckInterval is how often the allocation counter is read.
+	// idleCheckInterval is how often the allocation counter is read, at a kit.Beat.
 	idleCheckInterval = 5 * time.Second
 	// idleAllocBytes is how much an idle node may allocate between two checks: for scraped metrics and waiting
 	// fetches.
@@ -23,15 +25,13 @@ const (
 // it for two minutes and then release it gradually, whatever GOMEMLIMIT is, so a node that has just created
 // ten thousand partitions or served ten thousand clients would appear twice its size.
 func collectWhenIdle(end <-chan struct{}) {
-	ticker := time.NewTicker(idleCheckInterval)
-	defer ticker.Stop()
 	heap := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/scan/heap:bytes"}}
 	var watch idleDetector
 	for {
 		select {
 		case <-end:
 			return
-		case <-ticker.C:
+		case <-time.After(time.Until(time.Now().Round(time.Second).Add(idleCheckInterval + kit.Beat))):
 		}
 		metrics.Read(heap)
 		if watch.shouldCollect(heap[0].Value.Uint64(), heap[1].Value.Uint64()) {

@@ -38,7 +38,7 @@ func (r *Reporter) Describe(to chan<- *prometheus.Desc) {
 
 // diagnosed returns the status with its list of problems.
 func (r *Reporter) diagnosed() admin.Status {
-	status := r.Status()
+	status := r.statusWithoutTraffic()
 	status.ClusterStatus = r.Cluster()
 	status.Diagnose()
 	return status

@@ -148,6 +148,19 @@ func (r *Reporter) IsStarting() bool { return errors.Is(r.Ready(), ErrStarting) 
 
 // Status describes the node.
 func (r *Reporter) Status() admin.Status {
+	status := r.statusWithoutTraffic()
+	if connections := r.state.Load().Connections; connections != nil {
+		traffic := connections.Traffic()
+		status.Traffic = admin.Traffic{
+			BytesIn: traffic.BytesIn, BytesOut: traffic.BytesOut, Requests: traffic.Requests,
+			Writes: traffic.Writes, WritingSeconds: traffic.Writing.Seconds(),
+		}
+	}
+	return status
+}
+
+// statusWithoutTraffic has all that a diagnosis needs. Adding up the traffic would double its cost.
+func (r *Reporter) statusWithoutTraffic() admin.Status {
 	state, i := r.state.Load(), r.Current.Image()
 	status := admin.Status{
 		NodeID: r.Node, ClusterID: i.ClusterID(),
@@ -185,11 +198,6 @@ func (r *Reporter) Status() admin.Status {
 	}
 	if state.Connections != nil {
 		status.Connections = state.Connections.Open()
-		traffic := state.Connections.Traffic()
-		status.Traffic = admin.Traffic{
-			BytesIn: traffic.BytesIn, BytesOut: traffic.BytesOut, Requests: traffic.Requests,
-			Writes: traffic.Writes, WritingSeconds: traffic.Writing.Seconds(),
-		}
 	}
 	reportCertificates(&status, state.Certificates)
 	r.countReplicas(&status)
