@@ -176,6 +176,7 @@ func TestMoveNamesAShard(t *testing.T) {
 		s.must(n.Start())
 		for _, shard := range []string{"/b/shard-1", "/b/shard-0", "/c/shard-1"} {
 			s.expect(&Move{Node: 1, Partition: "orders-0", Dir: shard + "/", Within: time.Minute}, true, "orders-0 in "+shard)
+			synctest.Wait() // The durable copy gets the name of the partition when the replica starts on it.
 			if _, err := n.Disk.Stat(strings.TrimSuffix(shard, "/shard-0") + "/topics/orders-0"); err != nil {
 				t.Errorf("after the move to %s: %v", shard, err)
 			}
