@@ -118,6 +118,11 @@ func (v verification) make(t target, measured *stage) error {
 	command.Env = append(os.Environ(), "MAKEFLAGS=", resultsVariable+"="+v.path(t), resumeVariable+"="+resume)
 	command.Dir = v.root
 	err = measured.run(command, func(line []byte) { fmt.Fprintf(io.MultiWriter(log, v.out), "%s\n", line) })
+	if _, missing := os.Stat(v.path(t)); !t.byPackage && errors.Is(missing, os.ErrNotExist) {
+		// The recipe runs its commands without the runner, so the target as a whole is its only stage.
+		measured.Name, measured.Failed = t.name, err != nil
+		err = errors.Join(err, measured.store(v.path(t)))
+	}
 	return errors.Join(err, log.Close())
 }
 

@@ -74,6 +74,23 @@ func TestAPartialNarrowedOrInterruptedVerifyIsNotGreen(t *testing.T) {
 	check(v.status(), "a: outdated")
 }
 
+func TestARecipeWithoutStagesIsJudgedByItsExitStatus(t *testing.T) {
+	repo, v := newVerification(t)
+	repo.write("Makefile", "a b:\n\t@sh $@.sh\n")
+	for _, script := range []string{"true", "false", "true"} {
+		repo.write("a.sh", script)
+		if err := v.run(nil); (err == nil) != (script == "true") {
+			t.Fatalf("with the script %q: got %v", script, err)
+		}
+	}
+	if err := os.RemoveAll(v.path(v.targets[0])); err != nil {
+		t.Fatal(err)
+	}
+	if err := v.status(); err == nil || !strings.Contains(err.Error(), "a: its results are unreadable") {
+		t.Fatalf("after the loss of a result: got %v", err)
+	}
+}
+
 func TestAResumedStageTestsOnlyPackagesThatHaveNotPassed(t *testing.T) {
 	repo := newRepository(t)
 	t.Chdir(repo.root)
