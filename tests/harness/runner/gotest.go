@@ -44,6 +44,7 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 		return nil
 	}
 	c := newCollector(out, name)
+	c.verbose = slices.Contains(flags, "-v")
 	if name != plainStage {
 		flags = withTag(flags, channelMutexTag)
 	}
@@ -140,6 +141,7 @@ type event struct {
 // output of the tests that have failed or have not finished.
 type collector struct {
 	out     io.Writer
+	verbose bool // All output is printed as it comes instead.
 	stage   *stage
 	pending map[string][]event       // It holds the output events of each running package.
 	quiet   map[[2]string]bool       // It holds package and name of each test that has passed or was skipped.
@@ -175,6 +177,8 @@ func (c *collector) addOutput(e event) {
 		c.cpu[e.Package], _ = time.ParseDuration(strings.TrimSpace(text)) // An unreadable time shows as zero.
 	} else if e.Output == longsuite.Advice+"\n" {
 		c.stage.LeftOut = append(c.stage.LeftOut, e.Package)
+	} else if c.verbose {
+		fmt.Fprint(c.out, e.Output)
 	} else if !strings.HasPrefix(e.Output, "=== ") {
 		c.pending[e.Package] = append(c.pending[e.Package], e)
 	}

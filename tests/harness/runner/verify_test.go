@@ -91,6 +91,18 @@ func TestARecipeWithoutStagesIsJudgedByItsExitStatus(t *testing.T) {
 	}
 }
 
+func TestAVerboseStagePrintsAndRecordsAPassingTest(t *testing.T) {
+	repo := newRepository(t)
+	t.Chdir(repo.root)
+	t.Setenv(resumeVariable, "")
+	repo.write("long/a_test.go", "package p\nimport \"testing\"\nfunc TestIt(t *testing.T) { t.Log(`halfway`) }")
+	var out strings.Builder
+	err := runTests(&out, "bin", "plain", []string{"-v"}, []string{"./long"})
+	if err != nil || strings.Count(out.String(), "halfway") != 1 || !strings.Contains(out.String(), "1 passed") {
+		t.Fatalf("got %v and\n%s", err, &out)
+	}
+}
+
 func TestAResumedStageTestsOnlyPackagesThatHaveNotPassed(t *testing.T) {
 	repo := newRepository(t)
 	t.Chdir(repo.root)

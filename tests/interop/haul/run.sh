@@ -22,4 +22,4 @@ javac -Xlint:all,-path -proc:none -Werror -cp "$classpath" -d "$work/classes" "$
 
 # Every wait of the test has a deadline of its own.
 CHRONIK_PYTHON=$work/venv/bin/python CHRONIK_CLASSPATH=$work/classes:$classpath \
-  go test -vet=off -count=1 -v -timeout 0 ./tests/interop/haul "$@"
+  go run ./tests/harness/runner test haul-tests -v -timeout 0 "$@" -- ./tests/interop/haul
