@@ -61,14 +61,17 @@ func TestAFirstNodeThatHasBegunASecondClusterSaysSo(t *testing.T) {
 func TestAnOriginalNamesTheCloneThatHasItsPlace(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const warning = "two processes have run as node 3: the one at new-3:5001 has its place"
-		one, _, three := w.grown()
+		one, two, three := w.grown()
 		stop(three)
 		serve(three.clone("node-1"))
 		one.sees(3)
 		one.warns("two processes", false)
 		three.Join = ""
 		three.fails("node 3 is running at new-3:5001")
-		one.warns(warning, true)
+		// The original stops at the first refusal, and only the node that has refused it knows of that.
+		if status, _ := two.status(); !strings.Contains(fmt.Sprint(status.Warnings), warning) {
+			one.warns(warning, true)
+		}
 		one.sees(3)
 	})
 }
