@@ -103,12 +103,13 @@ func (s *Shared) takeChecksums(group wal.GroupID) []notedChecksum {
 	return noted
 }
 
-// beginDigest begins the scrub of a whole log.
+// beginDigest begins the scrub of a whole log. One that resumes at a cursor makes no digest: a comparison
+// would take the part before the cursor for deleted, and forget a difference that is known there.
 func (s *Shared) beginDigest(c *LogScrub) {
 	s.mu.Lock()
 	c.noted = s.takeChecksums(c.Group)
 	s.mu.Unlock()
-	if s.isComparable(c.log) {
+	if c.ScrubCursor == (ScrubCursor{}) && s.isComparable(c.log) {
 		c.digest = new(digest.Builder)
 	}
 }

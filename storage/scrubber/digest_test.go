@@ -33,3 +33,35 @@ func TestADigestAddsNoReadOfAKeptFileToAPass(t *testing.T) {
 	}
 	t.Logf("the log alone opens %d files", disk.Opens)
 }
+
+// After a restart, a log that differs from other replicas is read whole, and then the interrupted pass goes on.
+func TestAResumedScrubMakesNoDigestOfAPartOfTheLog(t *testing.T) {
+	n := newNode(t, Settings{})
+	n.shared.MakeDigests()
+	scrubFrom := func(cursor partitionlog.ScrubCursor) (*digest.Digest, []partitionlog.ScrubCursor) {
+		var cursors []partitionlog.ScrubCursor
+		scrub := &partitionlog.LogScrub{Group: group, ScrubCursor: cursor}
+		for !n.shared.ScrubLog(scrub, &scrubio.Disk{FS: n.fs}, blockBytes) {
+			if scrub.ScrubCursor != (partitionlog.ScrubCursor{}) {
+				cursors = append(cursors, scrub.ScrubCursor)
+			}
+		}
+		made, _ := n.shared.Digest(group)
+		return made, cursors
+	}
+	whole, cursors := scrubFrom(partitionlog.ScrubCursor{})
+	if whole == nil || len(cursors) < 3 {
+		t.Fatalf("got the digest %+v in %d steps, want one of several steps", whole, len(cursors))
+	}
+	for _, cursor := range cursors {
+		if got, _ := scrubFrom(cursor); got != whole {
+			t.Fatalf("a scrub from %+v leaves the digest %+v, want %+v", cursor, got, whole)
+		}
+	}
+
+	n.restart()
+	n.shared.MakeDigests()
+	if rest, _ := scrubFrom(cursors[len(cursors)/2]); rest != nil {
+		t.Errorf("without an earlier digest, a resumed scrub leaves %+v, want none", rest)
+	}
+}
