@@ -49,6 +49,7 @@ class Chain:
     def __init__(self, bootstrap, protocol, group, name, source, sink):
         self.source, self.sink = source, sink
         self.batch = {}  # by partition: records of the source that are not taken yet
+        self.positions = {}  # by partition: the next offset, once a record has come since the assignment or rewind
         base = {'bootstrap.servers': bootstrap, 'log_level': 1, 'reconnect.backoff.ms': 20, 'reconnect.backoff.max.ms': 200}
         self.producer = Producer(dict(base, **{
             'transactional.id': name, 'transaction.timeout.ms': 20000, 'linger.ms': 0, 'retry.backoff.ms': 20,
@@ -80,12 +81,17 @@ class Chain:
                 if not message.error().retriable():
                     raise KafkaException(message.error())
                 return
+            # At a change of leader, librdkafka can go back by itself; ../restarts/testdata/host.py has the cause.
+            if message.offset() < self.positions.get(message.partition(), 0):
+                continue
+            self.positions[message.partition()] = message.offset() + 1
             self.batch.setdefault(message.partition(), []).append(message)
             wait = 0
 
     def gone(self, _, partitions):
         for p in partitions:
             self.batch.pop(p.partition, None)
+            self.positions.pop(p.partition, None)
 
     def take(self):
         """One transaction. Where it has to be aborted, its records come again; where it cannot be, this raises."""
@@ -109,6 +115,7 @@ class Chain:
 
     def rewind(self):
         """Goes back to what is committed, as nothing of the aborted transaction is."""
+        self.positions.clear()
         for at in self.consumer.committed(self.consumer.assignment(), PATIENCE):
             if at.error:
                 raise KafkaException(at.error)

@@ -23,12 +23,12 @@ LOGIN = {
 }
 
 
-def subscribe(group: str, protocol: str) -> Consumer:
+def subscribe(group: str, protocol: str, on_assign: Callable[[], None] = lambda: None) -> Consumer:
     consumer = Consumer({
         **LOGIN, "group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest",
         "enable.auto.commit": False,
     })
-    consumer.subscribe([FEED])
+    consumer.subscribe([FEED], on_assign=lambda *_: on_assign())
     return consumer
 
 
@@ -47,6 +47,20 @@ def take(consumer: Consumer) -> list[Message]:
     """Waits outside of the client. A call that waits can return records of partitions that it has lost meanwhile."""
     time.sleep(PAUSE)
     return without_errors(consumer.consume(5000, 0))
+
+
+def without_repeats(records: list[Message], positions: dict[int, int]) -> list[Message]:
+    """Leaves out the records before the positions of their partitions, and advances the positions.
+
+    At a change of leader, librdkafka can go back by itself; ../../restarts/testdata/host.py has the cause.
+    """
+    fresh = []
+    for record in records:
+        partition, offset = record.partition() or 0, record.offset() or 0
+        if offset >= positions.get(partition, 0):
+            positions[partition] = offset + 1
+            fresh.append(record)
+    return fresh
 
 
 def copy(records: list[Message], producer: Producer, topic: str) -> None:
@@ -68,9 +82,10 @@ def next_offsets(records: list[Message]) -> list[TopicPartition]:
 def copy_in_transactions(name: str) -> Iterator[None]:
     producer = Producer({**LOGIN, "transactional.id": name})
     producer.init_transactions()
-    consumer = subscribe(name, "classic")
+    positions: dict[int, int] = {}
+    consumer = subscribe(name, "classic", on_assign=positions.clear)
     while True:
-        if records := take(consumer):
+        if records := without_repeats(take(consumer), positions):
             producer.begin_transaction()
             copy(records, producer, name)
             producer.send_offsets_to_transaction(next_offsets(records), consumer.consumer_group_metadata())

@@ -109,9 +109,12 @@ class Client:
 
     def process(self) -> None:
         batch: list[Record] = []
+        positions: dict[int, int] = {}  # the next offset of each partition that was read in its current assignment
 
         def revoked(_: Consumer, partitions: list[TopicPartition]) -> None:
             batch[:] = [r for r in batch if all(r.partition != p.partition for p in partitions)]
+            for p in partitions:
+                positions.pop(p.partition, None)
 
         # An abort waits for the records in flight. If a kill fails their request, the library queues them again but
         # sends nothing more, so the abort lasts until they time out. They keep the timeout of a default transaction.
@@ -123,13 +126,20 @@ class Client:
         transaction = 0
         while not self.stop.is_set():
             if record := self.poll(consumer, 0 if batch else PAUSE_SECONDS):
+                # If records and then metadata arrive while librdkafka asks where an old leader epoch ends, the library
+                # takes that end for a truncation, and silently seeks to it. Java's consumer asks again (KAFKA-8429).
+                # The seek can also skip records that were not polled yet, which the test then reports as a failure.
+                if record.offset < positions.get(record.partition, 0):
+                    self.log(f"the library has delivered {record} again")
+                    continue
+                positions[record.partition] = record.offset + 1
                 batch.append(record)
             elif batch:
                 transaction += 1
                 if self.transact(producer, consumer, transaction, batch):
                     self.report("committed", transaction)
                 else:
-                    self.abort(producer, consumer, batch)
+                    positions.update(self.abort(producer, consumer, batch))
                     self.report("aborted", transaction)
                 batch.clear()
         consumer.close()
@@ -157,10 +167,13 @@ class Client:
             return False
         return True
 
-    def abort(self, producer: Producer, consumer: Consumer, batch: list[Record]) -> None:
+    def abort(self, producer: Producer, consumer: Consumer, batch: list[Record]) -> dict[int, int]:
+        """Returns the offsets from which the partitions of the batch are read again."""
         self.retry(producer.abort_transaction)
-        for partition, first in {r.partition: r.offset for r in reversed(batch)}.items():
-            consumer.seek(TopicPartition(self.source, partition, first))
+        starts = {r.partition: r.offset for r in reversed(batch)}
+        for partition, start in starts.items():
+            consumer.seek(TopicPartition(self.source, partition, start))
+        return starts
 
     def retry(self, call: Callable[[], None]) -> None:
         """Repeats a transactional call for as long as the library asks for that."""
