@@ -108,13 +108,6 @@ func (m *Metadata) RefreshIfOld(c *kit.Context, now time.Time) {
 	}
 }
 
-// RefreshElsewhere is Refresh, after which the next refresh asks another broker. One that is cut off from
-// its cluster would name itself as a leader for ever.
-func (m *Metadata) RefreshElsewhere(c *kit.Context) {
-	m.rotate = true
-	m.Refresh(c)
-}
-
 // Refresh fetches the metadata, unless a refresh is in progress. Repeated refreshes back off, so the actor
 // may call Refresh whenever it lacks a leader.
 func (m *Metadata) Refresh(c *kit.Context) {
