@@ -15,6 +15,9 @@ import (
 // writableTimeout is how long a command waits for the partitions once the metadata has its change.
 const writableTimeout = time.Minute
 
+// problemPatience is how long a dry run lets the mirror retry, since a coordinator may just be loading.
+const problemPatience = 2 * api.CurrentWithin
+
 // switching is a change that makes topics writable.
 type switching struct {
 	*session.Session
@@ -192,19 +195,30 @@ func (w *switching) rehearse() error {
 	if _, err := w.node.ChangeMirror(w.Context, w.request); err != nil {
 		return err
 	}
-	for _, part := range w.mirror.Parts {
-		if part.Problem != "" && part.Name != api.Schemas {
-			return fmt.Errorf("a promotion would wait: the %s cannot be copied: %s", part.Name, part.Problem)
-		}
+	if err := w.await(problemPatience, func() bool { return w.copyProblem() == "" }); err != nil {
+		return err
 	}
-	for _, topic := range w.following() {
-		if topic.Problem != "" {
-			return fmt.Errorf("a promotion would wait: topic %s: %s", topic.Name, topic.Problem)
-		}
+	if problem := w.copyProblem(); problem != "" {
+		return fmt.Errorf("a promotion would wait: %s", problem)
 	}
 	w.printNotes()
 	return report(w.Session, w.result(), "Nothing holds up the promotion of %s. Nothing was changed.",
 		countTopics(len(w.following())))
+}
+
+// copyProblem returns what the last status reports as not copied, or "".
+func (w *switching) copyProblem() string {
+	for _, part := range w.mirror.Parts {
+		if part.Problem != "" && part.Name != api.Schemas {
+			return fmt.Sprintf("the %s cannot be copied: %s", part.Name, part.Problem)
+		}
+	}
+	for _, topic := range w.following() {
+		if topic.Problem != "" {
+			return fmt.Sprintf("topic %s: %s", topic.Name, topic.Problem)
+		}
+	}
+	return ""
 }
 
 // printNotes says which groups and users will differ from those of the source.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -90,6 +91,26 @@ func TestAHiddenOffsetsTopicIsProbedOnlyIfItExists(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestADryRunReportsOnlyAProblemThatLasts(t *testing.T) {
+	run(t, func(w *world) {
+		var faults requestfault.Set
+		a := w.start("a", 1, func(n *testcluster.Node) { n.RequestFaults = &faults })
+		b := w.start("b", 1)
+		a.create("orders", 1)
+		a.write("orders", "a", "b")
+		a.commit("billing", "orders", 2)
+		b.follow(a)
+		_, err := faults.Add(requestfault.Fault{
+			Key: kmsg.OffsetFetch, Action: requestfault.Fail, Code: protocol.CoordinatorLoadInProgress, Times: -1,
+		})
+		w.must(err)
+		b.expectProblem("COORDINATOR_LOAD_IN_PROGRESS")
+		b.refuses("promote m --dry-run", "a promotion would wait: the groups cannot be copied")
+		time.AfterFunc(time.Second, faults.Clear)
+		w.must(mentions(b.mirror("promote m --dry-run"), "Nothing holds up the promotion"))
+	})
 }
 
 func TestAddWarnsOfAHiddenOffsetsTopic(t *testing.T) {
