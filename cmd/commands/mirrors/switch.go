@@ -1,6 +1,7 @@
 package mirrors
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -195,30 +196,31 @@ func (w *switching) rehearse() error {
 	if _, err := w.node.ChangeMirror(w.Context, w.request); err != nil {
 		return err
 	}
-	if err := w.await(problemPatience, func() bool { return w.copyProblem() == "" }); err != nil {
+	err := w.await(problemPatience, func() bool { return w.checkCopied() == nil })
+	if err := cmp.Or(err, w.checkPromotable(), w.checkCopied()); err != nil {
 		return err
-	}
-	if problem := w.copyProblem(); problem != "" {
-		return fmt.Errorf("a promotion would wait: %s", problem)
 	}
 	w.printNotes()
 	return report(w.Session, w.result(), "Nothing holds up the promotion of %s. Nothing was changed.",
 		countTopics(len(w.following())))
 }
 
-// copyProblem returns what the last status reports as not copied, or "".
-func (w *switching) copyProblem() string {
+// checkCopied fails with what the last status does not report as copied.
+func (w *switching) checkCopied() error {
+	if len(w.following()) > 0 && slices.Contains(w.mirror.Parts, api.Part{Name: api.Topics}) {
+		return errors.New("a promotion would wait: the controller has not compared the clusters yet")
+	}
 	for _, part := range w.mirror.Parts {
 		if part.Problem != "" && part.Name != api.Schemas {
-			return fmt.Sprintf("the %s cannot be copied: %s", part.Name, part.Problem)
+			return fmt.Errorf("a promotion would wait: the %s cannot be copied: %s", part.Name, part.Problem)
 		}
 	}
 	for _, topic := range w.following() {
 		if topic.Problem != "" {
-			return fmt.Sprintf("topic %s: %s", topic.Name, topic.Problem)
+			return fmt.Errorf("a promotion would wait: topic %s: %s", topic.Name, topic.Problem)
 		}
 	}
-	return ""
+	return nil
 }
 
 // printNotes says which groups and users will differ from those of the source.

@@ -108,6 +108,17 @@ func TestADryRunReportsOnlyAProblemThatLasts(t *testing.T) {
 		w.must(err)
 		b.expectProblem("COORDINATOR_LOAD_IN_PROGRESS")
 		b.refuses("promote m --dry-run", "a promotion would wait: the groups cannot be copied")
+
+		// The first round of a restarted controller takes some seconds. Until its end the status has no problem.
+		_, err = faults.Add(requestfault.Fault{
+			Key: kmsg.ListGroups, Action: requestfault.Delay, Delay: 4 * time.Second, Times: -1,
+		})
+		w.must(err)
+		b.kill()
+		b.restart()
+		time.Sleep(2 * time.Second)
+		b.refuses("promote m --dry-run", "a promotion would wait: the groups cannot be copied")
+
 		time.AfterFunc(time.Second, faults.Clear)
 		w.must(mentions(b.mirror("promote m --dry-run"), "Nothing holds up the promotion"))
 	})
