@@ -41,6 +41,7 @@ func TestTenTimesTheCapacityOfEachResource(t *testing.T) {
 			if !*fullCapacity {
 				env = append(env, "CHRONIK_LIMITS_STATE_MEMORY=6MiB", "CHRONIK_LIMITS_FETCH_SESSIONS=20")
 				env = append(env, "CHRONIK_GROUPS_OFFSETS_PARTITIONS=4", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=4")
+				f.concurrency = min(f.concurrency, 16) // The reserve of that memory holds only 64 connections.
 			}
 			data := t.TempDir()
 			v, _ := startSmall(t, data, env...)
@@ -56,6 +57,10 @@ func TestTenTimesTheCapacityOfEachResource(t *testing.T) {
 			v.expectProblem(f)
 			steady.Check()
 			v.useAsNewClient("late")
+			const noneRefused = `chronik_capacity_refused_total{resource="connections"} 0` + "\n"
+			if resource != capacity.Connections && !strings.Contains(v.get("/metrics"), noneRefused) {
+				t.Error("the node has refused connections, so the new client had to wait")
+			}
 			v.expectMemoryInside()
 			if got.closeSockets(); t.Failed() {
 				return
