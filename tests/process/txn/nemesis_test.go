@@ -300,5 +300,7 @@ var (
 		`^write-ahead log has failed$`, `^node stops serving clients$`,
 		`^chronik stopped after an error$`,
 		`^cannot release files of the write-ahead log$`,
+		// A jump of the controller's clock counts as time for which another node has been cut off.
+		`^node has been unreachable for longer than reconciler\.repair_after; replacing its replicas$`,
 	}
 )
