@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -58,9 +59,23 @@ public class Client {
         var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(topics);
         while (true) {
-            for (var r : consumer.poll(Duration.ofSeconds(1))) {
+            for (var r : poll(consumer)) {
                 out.println("read " + group + " " + r.topic() + " " + r.partition() + " " + r.offset() + " " + r.value());
             }
+        }
+    }
+
+    // The new cluster fences a member of the consumer protocol. In client 4.4, the background thread then drops the
+    // partitions while poll may be collecting their records, and poll throws. The member joins again all the same.
+    static ConsumerRecords<String, String> poll(KafkaConsumer<String, String> consumer) {
+        try {
+            return consumer.poll(Duration.ofSeconds(1));
+        } catch (IllegalStateException error) {
+            if (!String.valueOf(error.getMessage()).startsWith("No current assignment for partition")) {
+                throw error;
+            }
+            error.printStackTrace();
+            return ConsumerRecords.empty();
         }
     }
 }
