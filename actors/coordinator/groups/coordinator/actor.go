@@ -143,7 +143,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onCleanup(c)
 	case sweep:
 		a.idle.sweepNow = true
-	case readOn:
+	case coordinatorkit.ReadOn:
 		a.onReadOn(c)
 	case partition.Woken, followOn:
 		a.onFollow(c, message)

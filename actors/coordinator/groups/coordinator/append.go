@@ -101,7 +101,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		return
 	}
 	if len(writes) == 0 {
-		a.onBarrier(c, m.Err)
+		a.loader.OnBarrier(c, a.options.Replica.View(), m.Err != nil)
 		return
 	}
 	appended, _ := m.Result.(partition.Appended)

@@ -12,7 +12,7 @@
 //	blocks    on disk while it reads the log, about a megabyte at a time
 //	receives  groupactor.Ask, groupactor.Write, groupactor.WakeAt, groupactor.Vacant, groupactor.Forget,
 //	          groupactor.Retired, List, group.Proposed, partition.Woken, coordinatorkit.Overdue, tick,
-//	          cleanup, sweep, readOn, followOn, heal
+//	          cleanup, sweep, ReadOn, followOn, heal
 //	sends     groupactor.Ask, groupactor.Tick, groupactor.Expire, groupactor.Forget, groupactor.Written,
 //	          groupactor.EndTransaction, groupactor.Retire (groups); group.Propose (the Raft group);
 //	          partition.Wait (the partition); coordinatorkit.Answered, Listed (callers)

@@ -9,26 +9,19 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/offsets"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // loader is the state of one pass over the coordinator's log.
 type loader struct {
+	coordinatorkit.Load
 	only   map[string]bool // groups to load; nil: all
-	next   protocol.Offset
-	end    protocol.Offset
 	begun  time.Time
-	log    coordinatorkit.LogReader
 	found  map[string]*groupactor.State
 	open   map[int64]map[*groupactor.State]bool // groups with pending offsets, by producer id
 	recent []*groupactor.State                  // the last unpackedGroups groups, oldest first
 	broken int                                  // values that could not be read
-
-	refused  bool // The barrier has failed.
-	reading  bool // The barrier has succeeded.
-	advanced bool // A chunk was read since the last check.
 }
 
 // read starts to load the log. A predecessor may have left writes in flight, so the load first waits until
@@ -41,28 +34,10 @@ func (a *Actor) read(c *kit.Context, only map[string]bool) {
 	a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
 }
 
-// onBarrier starts to read the log up to its current end, or schedules a retry if the barrier has failed.
-func (a *Actor) onBarrier(c *kit.Context, err error) {
-	if err != nil {
-		a.loader.refused = true
-		return
-	}
-	view := a.options.Replica.View()
-	a.loader.next, a.loader.end = view.Start(), view.End()
-	a.loader.reading = true
-	c.Self().Tell(readOn{})
-}
-
 // resumeLoad repeats the step of the load that has failed or was lost.
 func (a *Actor) resumeLoad(c *kit.Context) {
-	switch r := a.loader; {
-	case r == nil:
-	case r.refused:
-		r.refused = false
-		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
-	case r.advanced:
-		r.advanced = false
-	default:
+	barrier := func() { a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch) }
+	if a.loader != nil && a.loader.Resume(barrier) {
 		a.onReadOn(c)
 	}
 }
@@ -70,18 +45,7 @@ func (a *Actor) resumeLoad(c *kit.Context) {
 // onReadOn reads the next chunk, or builds the groups after the last one.
 func (a *Actor) onReadOn(c *kit.Context) {
 	r := a.loader
-	if r == nil || !r.reading {
-		return
-	}
-	if r.next < r.end {
-		err := r.readChunk(a.options.Replica.View())
-		if err != nil {
-			c.Log().Error().Err(err).Int64("offset", int64(r.next)).
-				Msg("cannot read __consumer_offsets; retrying")
-			return
-		}
-		r.advanced = true
-		c.Self().Tell(readOn{})
+	if r == nil || !r.ReadOn(c, a.options.Replica.View(), systemtopics.Offsets, r.batch) {
 		return
 	}
 	a.loader = nil
@@ -89,7 +53,7 @@ func (a *Actor) onReadOn(c *kit.Context) {
 		c.Log().Error().Int("records", r.broken).
 			Msg("skipped records of __consumer_offsets that cannot be decoded")
 	}
-	a.markers.from(r.end)
+	a.markers.from(r.End)
 	a.markers.watched = false
 	for id, state := range kit.InOrder(r.found) {
 		if !state.Empty() {
@@ -111,12 +75,6 @@ func (a *Actor) onReadOn(c *kit.Context) {
 	}
 	a.maybeReload(c)
 	a.follow(c)
-}
-
-// readChunk reads and applies the next chunk of the log.
-func (r *loader) readChunk(view *partitionlog.View) (err error) {
-	r.next, err = r.log.ReadChunk(view, r.next, r.end, r.batch)
-	return err
 }
 
 // batch applies the records of one batch. Transactional offsets stay pending until their marker.

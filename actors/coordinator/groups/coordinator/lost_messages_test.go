@@ -15,7 +15,7 @@ import (
 
 func TestCommitsGoOnAfterALostMessage(t *testing.T) {
 	for _, lost := range [][]string{
-		{"coordinator.readOn"}, {"groupactor.Write"}, {"groupactor.Written"},
+		{"coordinatorkit.ReadOn"}, {"groupactor.Write"}, {"groupactor.Written"},
 		{"groupactor.Written", "coordinator.heal"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -31,9 +31,6 @@ type tick struct{}
 // cleanup says that it is time to check for expired offsets and groups.
 type cleanup struct{}
 
-// readOn makes the actor load the next chunk of the log.
-type readOn struct{}
-
 // followOn resumes the scan for transaction markers.
 type followOn struct{}
 

@@ -100,7 +100,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onSubmitted(c, m)
 	case interbroker.Answered:
 		a.onAnswered(c, m)
-	case readOn:
+	case coordinatorkit.ReadOn:
 		a.onReadOn(c)
 	case look:
 		a.core.abortTimedOut(c.Now())

@@ -95,7 +95,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		c.Log().Info().Err(m.Err).Msg("transaction write was not committed here; restarting from the log")
 		c.Stop(c.Self())
 	case a.loader != nil:
-		a.onBarrier(c, code)
+		a.loader.OnBarrier(c, a.options.Replica.View(), code != protocol.None)
 	default:
 		for _, one := range p.writes {
 			a.core.written(c.Now(), one.token, code)

@@ -11,7 +11,7 @@
 //	          one broker one request
 //	blocks    on disk while it reads the log, about a megabyte at a time
 //	receives  Ask, List, group.Proposed, metadata.ProducerIDAllocated, metadata.Submitted,
-//	          interbroker.Answered, coordinatorkit.Overdue, readOn, look, cleanup, again
+//	          interbroker.Answered, coordinatorkit.Overdue, ReadOn, look, cleanup, again
 //	sends     coordinatorkit.Answered, Listed (callers); group.Propose (the partition's Raft group);
 //	          metadata.AllocateProducerID, metadata.Submit; interbroker.Ask
 //

@@ -87,9 +87,6 @@ type Summary struct {
 	Started    int64 // start of the transaction in Unix milliseconds; -1 if there is none
 }
 
-// readOn makes the actor load the next chunk of the log.
-type readOn struct{}
-
 // look triggers the check for timed-out transactions.
 type look struct{}
 
