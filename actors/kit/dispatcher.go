@@ -264,6 +264,7 @@ func (p *workers) next(w *worker) (turn func(), wanted bool) {
 		}
 	}
 	w.who = Address{}
+	p.watchdog.rest()
 	if wanted = p.keep(w); !wanted {
 		delete(p.all, w)
 	}

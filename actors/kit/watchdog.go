@@ -66,8 +66,10 @@ type watchdog struct {
 	cpuWait  time.Duration                // how long the last check has waited for a CPU
 
 	// Under the lock of the workers.
-	timer   Timer // nil while no worker is busy
-	stopped bool
+	timer    Timer // nil while no worker is busy
+	armedAt  time.Time
+	burstEnd time.Time // A timer that is armed before it belongs to the first turns after an idle time.
+	stopped  bool
 }
 
 const (
@@ -75,6 +77,8 @@ const (
 	hangCheckEvery = 125 * time.Millisecond
 	// longAfter is the least LongTurn.For.
 	longAfter = 2 * hangCheckEvery
+	// idleTicks is how many ticks a system has left out when it counts as idle.
+	idleTicks = 4
 	// timeSlice is how long the runtime lets a goroutine compute while others wait for its CPU.
 	timeSlice = 10 * time.Millisecond
 )
@@ -115,8 +119,22 @@ func newWatchdog(s *System, w *workers, slowAfter time.Duration) *watchdog {
 // is held.
 func (d *watchdog) wake() {
 	if d.timer == nil && !d.stopped {
-		clock := d.system.progressClock
-		d.timer = clock.AfterFunc(toTick(clock.Now(), d.every), d.check)
+		now := d.system.progressClock.Now()
+		if now.Sub(d.armedAt) > idleTicks*d.every {
+			d.burstEnd = now.Add(timeSlice)
+		}
+		d.timer, d.armedAt = d.system.progressClock.AfterFunc(toTick(now, d.every), d.check), now
+	}
+}
+
+// rest moves the next tick to now if an idle system has ended a burst of turns, so that the process does not
+// wake up for that tick. The runtime would still wake up for a stopped timer. The lock is held.
+func (d *watchdog) rest() {
+	if d == nil || d.workers.busy+d.workers.stuck.count > 0 || !d.armedAt.Before(d.burstEnd) {
+		return
+	}
+	if timer, isReal := d.timer.(*time.Timer); isReal && timer.Stop() {
+		timer.Reset(0)
 	}
 }
 
