@@ -2,7 +2,6 @@ package partitionlog
 
 import (
 	"encoding/binary"
-	"runtime"
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -51,24 +50,16 @@ func peakOfCompaction(t *testing.T, keys int, keyBytes int64) (bytes, moved int6
 		}
 	}
 	closeSegment(t, l)
-	before := inUse()
+	before := heap()
 	c, err := l.Compact(1, keyBytes)
 	must(t, err)
 	for done := false; !done; {
 		_, done, err = c.Step(256 << 10)
 		must(t, err)
-		bytes = max(bytes, inUse()-before)
+		bytes = max(bytes, heap()-before)
 	}
 	if got := len(contents(t, l.View())); got != keys {
 		t.Errorf("got %d records, want one for each of %d keys", got, keys)
 	}
 	return bytes, c.Read + c.Written
-}
-
-// inUse is the memory that is reachable.
-func inUse() int64 {
-	runtime.GC()
-	var stats runtime.MemStats
-	runtime.ReadMemStats(&stats)
-	return int64(stats.HeapAlloc)
 }

@@ -133,6 +133,8 @@ func TestIdlePartitionsCostLittle(t *testing.T) {
 	runtime.KeepAlive(logs)
 }
 
+// heap returns the bytes that are reachable. It collects twice, because a sync.Pool keeps its values through one
+// collection, and those that earlier tests left there would count.
 func heap() int64 {
 	runtime.GC()
 	runtime.GC()

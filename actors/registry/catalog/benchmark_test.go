@@ -35,6 +35,7 @@ func forEachShape(b *testing.B, run func(*testing.B, []Record)) {
 func heapMiB() float64 {
 	var stats runtime.MemStats
 	runtime.GC()
+	runtime.GC() // A sync.Pool keeps its values through one collection.
 	runtime.ReadMemStats(&stats)
 	return float64(stats.HeapAlloc) / (1 << 20)
 }

@@ -158,6 +158,7 @@ func (v *victim) fillBigTopic() {
 func memoryInUse() int64 {
 	var m runtime.MemStats
 	runtime.GC()
+	runtime.GC() // A sync.Pool keeps its values through one collection.
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapInuse + m.StackInuse)
 }

@@ -79,6 +79,7 @@ func (w workload) run(s *Store) (peak int) {
 	heap := func() int {
 		var stats runtime.MemStats
 		runtime.GC()
+		runtime.GC() // A sync.Pool keeps its values through one collection.
 		runtime.ReadMemStats(&stats)
 		return int(stats.HeapAlloc)
 	}
