@@ -14,8 +14,9 @@ take() { # take COUNT: as many records, accepted by the time it ends
     --max-messages "$1" --timeout-ms "${deadline}000" "${@:2}" 2>/dev/null
 }
 
-topics --create --topic "$topic" --partitions 1 >/dev/null
-configs --alter --entity-type groups --entity-name "$group" --add-config share.auto.offset.reset=earliest >/dev/null
+expect "create topic" 'Created topic' topics --create --topic "$topic" --partitions 1
+expect "alter settings" 'Completed updating config' \
+  configs --alter --entity-type groups --entity-name "$group" --add-config share.auto.offset.reset=earliest
 seq 1 10 | tool ConsoleProducer --bootstrap-server "$bootstrap" --topic "$topic"
 expect "describe settings" 'share.auto.offset.reset=earliest' configs --describe --entity-type groups --entity-name "$group"
 take 3 >"$work/taken"

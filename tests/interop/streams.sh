@@ -23,10 +23,10 @@ counted() { # counted COUNT: as many totals, which are committed with what led t
     --max-messages "$1" --timeout-ms "${deadline}000" --isolation-level read_committed 2>/dev/null | tr '\n' ','
 }
 
-topics --create --topic "$totals" --partitions 1 >/dev/null &
-configs --alter --entity-type groups --entity-name "$group" --add-config streams.initial.rebalance.delay.ms=0 >/dev/null &
-topics --create --topic "$lines" --partitions 1 >/dev/null
-wait
+expect "create the output topic" 'Created topic' topics --create --topic "$totals" --partitions 1
+expect "create the input topic" 'Created topic' topics --create --topic "$lines" --partitions 1
+expect "alter settings" 'Completed updating config' \
+  configs --alter --entity-type groups --entity-name "$group" --add-config streams.initial.rebalance.delay.ms=0
 printf '%s\n' 'to be' 'or not' 'to be' | tool ConsoleProducer --bootstrap-server "$bootstrap" --topic "$lines"
 begin
 expect "count words" '^to 1,be 1,or 1,not 1,to 2,be 2,$' counted 6

@@ -101,10 +101,10 @@ stamped() {
 acls() { tool AclCommand --bootstrap-server "$bootstrap" "$@" --operation Write --topic "$topic-guarded"; }
 write_guarded() { echo hello | tool ConsoleProducer --bootstrap-server "$bootstrap" --topic "$topic-guarded"; }
 if [ -n "$server" ]; then # a node that was started by others may go by no ACLs
-  topics --create --topic "$topic-guarded" >/dev/null
+  expect "create the guarded topic" 'Created topic' topics --create --topic "$topic-guarded"
   expect "deny writing" 'User:ANONYMOUS, host=\*, operation=WRITE, permissionType=DENY' acls --add --deny-principal User:ANONYMOUS
   write_guarded >/dev/null 2>&1
-  acls --remove --force --deny-principal User:ANONYMOUS >/dev/null
+  expect "allow writing" '^removed$' eval 'acls --remove --force --deny-principal User:ANONYMOUS && echo removed'
   write_guarded >/dev/null
   expect "one of two writes was denied" ':0:1$' tool GetOffsetShell --bootstrap-server "$bootstrap" --topic "$topic-guarded"
 fi
