@@ -3,9 +3,9 @@ package console
 import (
 	"context"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/ops/eventlog"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // These are no methods of Host, because the types of events would then be part of the supported API.

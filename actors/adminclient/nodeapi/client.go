@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // Limits of one request. The node itself waits up to 20 s for a change.

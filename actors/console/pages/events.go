@@ -10,7 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/console"
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 func addEventsPage() {

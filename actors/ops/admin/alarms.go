@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/downgrade"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // Alarm is one cause of trouble with all that follows from it. Its texts are clauses that begin in lower

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // diagnosis derives alarms from a status. The find methods add the causes. The explain methods then attach

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // aboutParameter selects the events about a node, since the parameter node relays a request.

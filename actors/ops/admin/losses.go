@@ -3,7 +3,7 @@ package admin
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // LastLoss returns the id of the newest report of loss, or 0 if there is none.

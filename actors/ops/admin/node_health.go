@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/raftactor/health"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/internal/redact"
 	"github.com/chronik-go/chronik/storage/vfs"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/raftactor/health"
 )
 

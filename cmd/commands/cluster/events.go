@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 type eventsCommand struct {

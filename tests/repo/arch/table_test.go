@@ -16,7 +16,7 @@ var layers = []string{
 	"actors/login", "actors/quota", "actors/audit",
 	"actors/partition", "actors/metadata", "actors/config",
 	"raftactor", "storage",
-	"actors/events", "actors/kit", "actors/memnet",
+	"actors/kit", "actors/memnet",
 	"internal", "schema", "protocol", "internal/progress",
 }
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/vfs"
 )

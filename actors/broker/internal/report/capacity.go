@@ -3,10 +3,10 @@ package report
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/capacity"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // observeCapacity counts the resources that have no owner with a ledger. It is called every round.

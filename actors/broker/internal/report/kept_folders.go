@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 

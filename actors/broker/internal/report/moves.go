@@ -3,9 +3,9 @@ package report
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // maxNamedMoves is how many stalled moves between disks the status names.

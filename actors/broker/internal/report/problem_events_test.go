@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 func TestEachProblemBeginsAndEndsOnce(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -15,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/protocol"
 )
 

@@ -3,8 +3,8 @@ package report
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // maxNamedRecopies is how many replicas in repair the status names.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 const (

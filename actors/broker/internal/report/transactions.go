@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/protocol"
 )
 

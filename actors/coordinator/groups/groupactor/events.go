@@ -3,7 +3,7 @@ package groupactor
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/events"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/internal/evidence"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/internal/capacity"
+	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/protocol"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
-	"github.com/chronik-go/chronik/actors/events"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/events"
 )
 
 // timeoutEvent describes the abort of a transaction that has timed out.

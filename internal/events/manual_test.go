@@ -34,7 +34,7 @@ func expectTable(t *testing.T, page, head, rows string) {
 	switch want := before + head + rows + "\n" + after; {
 	case want == string(text):
 	case !*update:
-		t.Errorf("%s is outdated; run go test ./actors/events -update", page)
+		t.Errorf("%s is outdated; run go test ./internal/events -update", page)
 	case os.WriteFile(page, []byte(want), 0o644) != nil:
 		t.Errorf("cannot write %s", page)
 	}
