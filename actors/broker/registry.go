@@ -19,8 +19,8 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/registry/server"
 	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/actors/registry/rest"
+	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/schema"
 )
 
 // schemaRegistry has the parts of the schema registry that outlive restarts of its actors. Other goroutines

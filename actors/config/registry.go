@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // On is the value of Registry.Bind that enables the schema registry at its default address.

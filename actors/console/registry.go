@@ -19,8 +19,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/pemfile"
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // The names of the registries that have no URL. Nodes compare them, see search.Query.Registry.

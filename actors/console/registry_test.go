@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 type roundTripFunc func(*http.Request) (*http.Response, error)

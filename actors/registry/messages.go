@@ -5,8 +5,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 

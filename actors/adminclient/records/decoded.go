@@ -7,7 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // maxDecodedBytes is how much longer a record of the input may be if it has decoded fields. The topic's size

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // Encoders convert the keys and values of an input from JSON. A nil encoder leaves the bytes as they are.

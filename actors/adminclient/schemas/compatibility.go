@@ -12,8 +12,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // Compatibility prints the compatibility level that applies to a subject, after an optional change.

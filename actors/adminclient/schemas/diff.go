@@ -11,8 +11,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/schema/formats"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // Diff prints the difference between two versions of a subject, or between a version and a proposal.

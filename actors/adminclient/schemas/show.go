@@ -10,9 +10,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/formats"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // Show prints a version of a subject, or the schema that has an id.

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema/formats"
 )
 
 // recordRow is a record as a page shows it.

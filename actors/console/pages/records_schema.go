@@ -13,7 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // recordDecoder formats the keys and values of one topic for one page, as JSON where they name a schema.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/formats"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 func (v *pageRequest) registryName() string { return console.RegistryOf(v.host).Name() }

@@ -10,8 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/schemas"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 const addSchemaPath = "/schemas/add"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/chronik-go/chronik/schema/formats"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // diffShown is the difference between two versions of a subject.

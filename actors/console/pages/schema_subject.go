@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // subjectShown is one version of a subject, with the list of all versions.

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 func addSchemaPages() {

@@ -22,7 +22,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/schema/serde"
 )
 
 // mixedLogs returns partitions whose values are 1, 2 or no JSON, and how many there are of each.

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 const benchmarkVersions = 100_000

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 var randomSubjects = []string{"a", "b", "c", ":.x:a", ":.x:b"}

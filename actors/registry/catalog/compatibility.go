@@ -3,7 +3,7 @@ package catalog
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // maxQuotedSchema is how many characters of the earlier schema a refusal quotes.

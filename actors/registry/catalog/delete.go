@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // DeleteVersion deletes one version and returns its number. Only a soft-deleted version can be deleted

@@ -6,7 +6,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 func TestAGUIDIsTheHashThatConfluentComputes(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/formats"
 )
 
 // maxComparedVersions is how many of a subject's newest versions a search parses if Catalog.byContent has no

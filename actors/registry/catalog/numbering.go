@@ -1,6 +1,6 @@
 package catalog
 
-import "github.com/chronik-go/chronik/schema"
+import "github.com/chronik-go/chronik/internal/schema"
 
 // Two spellings of a Protobuf file can number its messages differently, and then get different IDs. Other
 // registries and release 0.3.0 give them one ID, and their clients still ask for it. Most of these clients

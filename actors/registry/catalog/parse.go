@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/formats"
 )
 
 // The bounds of the cache of parsed schemas. Beyond them, the least recently used schema is dropped.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/formats"
 )
 
 // maxAnnotationBytes bounds the JSON of a schema's references, metadata and rules together.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/formats"
 )
 
 // Record is a record of the topic _schemas. A nil Value is a tombstone.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // Register adds the proposal to its subject and returns the version. If the subject already has the schema,

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // reservation keeps the ID of a permanently deleted schema from getting another meaning after compaction has

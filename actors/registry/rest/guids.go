@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 func (q *request) getSchemaByGUID() (any, error) {

@@ -18,7 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
 	"github.com/chronik-go/chronik/actors/registry/rest"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 const v1 = "application/vnd.schemaregistry.v1+json"

@@ -7,7 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // Store gives access to the registry's log. Its errors are reported with status 500: error code 50002 if

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema/formats"
+	"github.com/chronik-go/chronik/internal/schema/formats"
 )
 
 // readProposal returns a synced catalog and the schema in the request's body.

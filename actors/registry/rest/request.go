@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // request is the state of one HTTP request.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // filtered marks a route that needs no permission, because it returns only what the caller may see.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // schemaBody is a schema in a request or a response.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // configUpdate is the request and the response of PUT /config, which name the level differently from GET.

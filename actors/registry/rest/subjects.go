@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // subjectPrefix returns the prefix of a listing. Without any, all contexts are listed.

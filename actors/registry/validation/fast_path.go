@@ -3,8 +3,8 @@ package validation
 import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/schema"
 )
 
 // FastPath is the batch.Inspector that accepts one batch by the IDs in the local catalog.

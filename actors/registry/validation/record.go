@@ -7,7 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // Decoding can take many times the memory of a payload, and a small compressed batch can hold a huge one.

@@ -13,9 +13,9 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
+	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/schema"
 )
 
 // laggingRegistry has a local catalog that may be behind. A nil catalog is unavailable.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/schema"
 )
 
 // syncTimeout bounds the wait for the registry. The later batches of the connection wait as long.

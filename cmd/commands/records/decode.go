@@ -14,7 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 const (

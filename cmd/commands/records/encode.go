@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/schemas"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // subjectFlags select the schemas with which write encodes JSON.

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/schemas"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/internal/schema"
 )
 
 // fileFlags describe the schema in a file.

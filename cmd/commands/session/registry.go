@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/internal/pemfile"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // RegistryGroup is the name of the group of RegistryFlags.

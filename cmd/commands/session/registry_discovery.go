@@ -21,7 +21,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/internal/admintag"
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // clusterIDHeader is in the built-in registry's response to GET /, even if that refuses the caller.

@@ -83,7 +83,7 @@ var setters = regexp.MustCompile(`\b(raft\.(SetLogger|ResetDefaultLogger)|grpclo
 	`debug\.Set(MaxStack|MaxThreads|Traceback|CrashOutput))\(|\b(MemProfileRate|EnableTracing) = `)
 
 func TestLibraryCodeCallsNoGlobalSetter(t *testing.T) {
-	for _, dir := range []string{"actors", "chroniktest", "internal", "protocol", "raftactor", "schema", "storage"} {
+	for _, dir := range []string{"actors", "chroniktest", "internal", "protocol", "raftactor", "storage"} {
 		err := filepath.WalkDir(filepath.Join("../../..", dir), func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 				return err

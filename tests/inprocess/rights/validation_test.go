@@ -18,9 +18,9 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/chroniktest"
+	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/schema"
 )
 
 // Values for the topic orders, whose subject has the Avro type string under ID 1.

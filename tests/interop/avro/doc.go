@@ -1,4 +1,4 @@
-// Package avro tests schema/avro with generated pairs of schemas and generated payloads.
+// Package avro tests internal/schema/avro with generated pairs of schemas and generated payloads.
 //
 // One test needs only Go: where a pair is compatible, github.com/twmb/avro must read the writer's payloads
 // with the reader's schema. The other compares the verdicts and the canonical texts of 10,000 pairs with

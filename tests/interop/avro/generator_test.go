@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/schema"
-	"github.com/chronik-go/chronik/schema/avro"
+	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/schema/avro"
 )
 
 var firstSeed = flag.Uint64("seed", 1, "the seed of the first pair")

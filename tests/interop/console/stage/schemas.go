@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/chronik-go/chronik/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
 // HostileSubject must stay text in pages and in URLs.
