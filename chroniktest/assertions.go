@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/ledger"
+	"github.com/chronik-go/chronik/internal/chaos/ledger"
 )
 
 // Settle waits until the faults of Chaos have ended and the cluster is healed. It then ends the feeds, and

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // FaultKind is a kind of the faults of Chaos, for the options With and Without.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/schedule"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // Computing takes no virtual time. Without these latencies no fault would find a request under way, and a

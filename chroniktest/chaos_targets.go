@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // twoNodes chooses the ids of two nodes, which differ unless there is only one.

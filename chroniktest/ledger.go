@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/ledger"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/chaos/ledger"
 )
 
 // Ledger is a list of records for the assertions of Broker: the records that were acknowledged to a producer,

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 	"github.com/chronik-go/chronik/protocol"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/chaos/schedule"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // Broker is a single node or a cluster that runs for the duration of a test. It is safe for concurrent use.

@@ -16,8 +16,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/chaos/localcluster"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 	"github.com/chronik-go/chronik/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // campaign is one call of the command: its flags in their parsed form, and the runs of all its seeds.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/schedule"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // choice is a fault that a step can inject. inject returns when the fault has fired, or with an error if it

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/chaos/schedule"
 	"github.com/chronik-go/chronik/cmd/commands/dev"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // Command is chronik-server chaos.

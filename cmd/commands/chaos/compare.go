@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/ledger"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/chaos/ledger"
 )
 
 const (

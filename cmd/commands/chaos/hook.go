@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/process"
 )
 
 // maxHookBytes bounds what the commands of --result and --sent print.

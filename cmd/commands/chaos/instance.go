@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/process"
-	"github.com/chronik-go/chronik/chaos/relay"
 	"github.com/chronik-go/chronik/cmd/commands/dev"
+	"github.com/chronik-go/chronik/internal/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/relay"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/chronik-go/chronik/chaos/localcluster"
-	"github.com/chronik-go/chronik/chaos/relay"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/relay"
 )
 
 // network has the relays through which the instances reach the nodes, and the nodes each other.

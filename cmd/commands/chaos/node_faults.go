@@ -3,9 +3,9 @@ package chaos
 import (
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/process"
-	"github.com/chronik-go/chronik/chaos/relay"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/relay"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // holdNode returns the process of the node that the step chooses. release starts it again if it has ended.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/chaos/process"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // moment is a point in the traffic of the program at which a fault can strike.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
 // progress shows what the runs are doing. On a terminal the latest event replaces the one before it.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 )
 
 // Command is chronik-server dev.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 )
 
 // Flags describe a throw-away cluster.

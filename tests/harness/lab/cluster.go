@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/wire"
 )

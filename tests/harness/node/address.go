@@ -1,6 +1,6 @@
 package node
 
-import "github.com/chronik-go/chronik/chaos/localcluster"
+import "github.com/chronik-go/chronik/internal/chaos/localcluster"
 
 var ports localcluster.Ports
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/localcluster"
-	"github.com/chronik-go/chronik/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/process"
 )
 
 // Options say how to start a node.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/relay"
+	"github.com/chronik-go/chronik/internal/chaos/relay"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/chaos/ledger"
+	"github.com/chronik-go/chronik/internal/chaos/ledger"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/chaos/ledger"
-	"github.com/chronik-go/chronik/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/ledger"
+	"github.com/chronik-go/chronik/internal/chaos/process"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 )
 

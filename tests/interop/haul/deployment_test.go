@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/chronik-go/chronik/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 )

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/process"
-	"github.com/chronik-go/chronik/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/schedule"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 )
 

@@ -13,10 +13,13 @@ func layerOf(folder string) int {
 	if folder == "actors" { // This package only embeds the cards, so every group may import it.
 		return len(layers)
 	}
-	if own := slices.Index(layers, folder); own >= 0 {
-		return own
+	closest := -1
+	for at, group := range layers {
+		if within(folder, group) && (closest < 0 || len(group) > len(layers[closest])) {
+			closest = at
+		}
 	}
-	return slices.IndexFunc(layers, func(group string) bool { return within(folder, group) })
+	return closest
 }
 
 func TestImportsOnlyGoDown(t *testing.T) {
@@ -31,8 +34,8 @@ func TestImportsOnlyGoDown(t *testing.T) {
 			for _, imported := range f.imports() {
 				switch folder, own := ours(imported); {
 				case !own:
-				case within(d.path, "internal") && within(folder, "actors"):
-					t.Errorf("%s imports %s, and internal imports nothing from actors", f.path, folder)
+				case layerOf(d.path) >= layerOf("internal") && within(d.path, "internal") && within(folder, "actors"):
+					t.Errorf("%s imports %s, and the libraries of internal import nothing from actors", f.path, folder)
 				case f.test:
 				case isHelper(folder):
 					t.Errorf("%s imports %s, which is for tests only", f.path, folder)

@@ -7,7 +7,7 @@ const module = "github.com/chronik-go/chronik"
 // layers lists the groups of packages, the highest first. A group is a folder with everything below it, and it
 // imports only the groups after it. The compiler forbids cycles within a group.
 var layers = []string{
-	"cmd", "examples", "chaos",
+	"cmd", "examples", "internal/chaos",
 	"actors/broker", "actors/eventstore",
 	"actors/console", "actors/adminclient", "actors/ops",
 	"actors/kafkaclient", "actors/local", "actors/frontend",

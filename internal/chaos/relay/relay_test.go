@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/localcluster"
+	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 )
 
 // dialEcho connects through the relay to a server that returns what it gets.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/process"
 )
 
 // Options describe a Cluster.

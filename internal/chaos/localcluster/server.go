@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/chronik-go/chronik/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/process"
 )
 
 // Server is one process of a node.

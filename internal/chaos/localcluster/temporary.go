@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/chaos/process"
+	"github.com/chronik-go/chronik/internal/chaos/process"
 )
 
 // startTime bounds how long the nodes take to serve, on a machine that is busy with other work.
