@@ -17,7 +17,6 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/rs/zerolog"
 
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/eventlog"
@@ -45,6 +44,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
 	"github.com/chronik-go/chronik/cmd/commands/transactions"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 

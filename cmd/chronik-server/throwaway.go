@@ -7,7 +7,7 @@ import (
 	"io"
 	"net"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // throwawayCommand is a command that starts a cluster of its own.

@@ -3,7 +3,7 @@
 //
 // A command is a struct whose fields are its flags and arguments, with tags for kong, and whose Run method
 // does the work. cmd/chronik-server lists the commands and turns their errors into exit statuses. If the
-// console offers the same task, the work is done in actors/adminclient, and the command only converts its
+// console offers the same task, the work is done in internal/adminclient, and the command only converts its
 // struct to that of the operation.
 //
 // Most commands use the Kafka protocol through franz-go, like any other client: they work on any Kafka

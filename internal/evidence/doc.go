@@ -1,5 +1,5 @@
 // Package evidence defines what nodes tell about the consumers of a group beyond the Kafka protocol, so that
-// actors/adminclient/groups can say why the group does not advance.
+// internal/adminclient/groups can say why the group does not advance.
 //
 // A Query and its Report travel as JSON in a tagged field (KIP-482) of a DescribeGroups request that names no
 // groups. A server that does not know the field returns an empty response without it. Fields may be added to

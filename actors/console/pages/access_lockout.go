@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/access"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
 )
 
 // adminAccess determines who can change access control: the users who can authenticate and have ALTER on the

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/access"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 const rolesPath = "/access/roles"

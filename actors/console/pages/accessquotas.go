@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/access"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
 )
 
 func addQuotasPage() {

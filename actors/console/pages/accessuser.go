@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/access"
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 func addUserPage() {

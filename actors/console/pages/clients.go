@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 func addClientsPages() {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/groups"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/groups"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 func addGroupPage() {

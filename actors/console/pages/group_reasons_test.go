@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/chronik-go/chronik/actors/adminclient/groups"
+	"github.com/chronik-go/chronik/internal/adminclient/groups"
 	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )

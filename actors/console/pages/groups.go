@@ -3,7 +3,7 @@ package pages
 import (
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/groups"
+	"github.com/chronik-go/chronik/internal/adminclient/groups"
 )
 
 func addGroupsPage() {

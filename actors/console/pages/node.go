@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 func addNodePages() {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 func addReconcilerPage() {

@@ -3,8 +3,8 @@ package pages
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 func planMaintenance(v *pageRequest) (*plan, error) {

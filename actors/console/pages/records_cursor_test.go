@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/console/search"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // FuzzTrail: whatever stands in an address, it is refused or names ranges that can be, and those stay the same

@@ -3,8 +3,8 @@ package pages
 import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/adminclient/transactions"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 )
 
 // uncommittedParameter in a URL asks for the records of open and aborted transactions too.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/adminclient/records"
 	"github.com/chronik-go/chronik/actors/console/search"
+	"github.com/chronik-go/chronik/internal/adminclient/records"
 )
 
 func addRecordPage() {

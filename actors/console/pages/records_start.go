@@ -10,10 +10,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 	"github.com/chronik-go/chronik/actors/console/search"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 )
 
 // recordsStart parses the field "Begin with" and the Live button. The default position means the newest

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/records"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/records"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 // recordWritten is a record for write --json. What is nil there is null.

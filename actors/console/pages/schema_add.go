@@ -7,9 +7,9 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/schemas"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/adminclient/schemas"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
 )

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/topics"
-	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/adminclient/topics"
+	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 )
 
 // The paths of a topic's tabs below /topics/NAME.

@@ -1,6 +1,6 @@
 package pages
 
-import "github.com/chronik-go/chronik/actors/adminclient/topics"
+import "github.com/chronik-go/chronik/internal/adminclient/topics"
 
 func configColumns() []column[topics.Config] {
 	source := textColumn("source", "Source", topics.Config.Source).byDefault()

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 // treeRow is a row of the supervision tree: one actor, or many of one kind.

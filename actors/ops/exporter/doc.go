@@ -36,7 +36,7 @@
 //
 // The lag of a group covers every partition of each topic that the group has offsets in, subscribes to or is
 // assigned. It counts from the committed offset, or from the log start if there is none or the log start is
-// larger. Package actors/adminclient/groups applies the same rule through the Kafka protocol.
+// larger. Package internal/adminclient/groups applies the same rule through the Kafka protocol.
 //
 // The group coordinator knows the topics and the committed offsets. The partition leader knows the bounds of
 // the log, the progress of share groups and the timestamp of the first unread record. A scrape, like

@@ -1,8 +1,8 @@
 package access
 
 import (
-	"github.com/chronik-go/chronik/actors/adminclient/access"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
 )
 
 // ACLs is chronik-server acl.

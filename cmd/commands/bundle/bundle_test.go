@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 // No secret of a configuration is in the text of its settings, or is left in another text.

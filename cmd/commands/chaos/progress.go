@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 

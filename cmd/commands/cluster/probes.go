@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/backoff"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 func TestAScrubReachesEveryNodeOrFails(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 func TestWitnessesAreShownWhereThereAreSome(t *testing.T) {

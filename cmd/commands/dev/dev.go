@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 )
 

@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 // Command is chronik-server profile.

@@ -1,5 +1,5 @@
 // Package records implements chronik-server read and write. The work of write is done in
-// actors/adminclient/records.
+// internal/adminclient/records.
 //
 // A read covers an offset range of each partition, fixed when the command starts. It sends its own Fetch
 // requests (partition.go, stream.go) and does not use franz-go's consumer, because only the raw responses

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
 )
 
 // resolve decides whether the numbers of --from and --to are offsets or times, and refuses a range that lies

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // timeRange selects records by their timestamps. Producers choose those, so they need not rise with the

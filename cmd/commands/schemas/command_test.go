@@ -13,9 +13,9 @@ import (
 	"github.com/alecthomas/kong"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // Each of these can read the one before it, but the third cannot read the first.

@@ -1,5 +1,5 @@
 // Package schemas implements chronik-server schema. It reads the schema files, and leaves the work to
-// actors/adminclient/schemas.
+// internal/adminclient/schemas.
 //
 // This package is not part of the supported API.
 package schemas

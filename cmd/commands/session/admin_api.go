@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // Node returns a client for the HTTP listener of a node of the selected cluster.

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 func TestATimeoutNamesTheAdvertisedAddressThatFailed(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // profile writes a file of profiles and returns an environment that names it.

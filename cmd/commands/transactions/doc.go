@@ -1,5 +1,5 @@
 // Package transactions implements chronik-server transaction. It has only the flags; the operations are in
-// actors/adminclient/transactions.
+// internal/adminclient/transactions.
 //
 // This package is not part of the supported API.
 package transactions

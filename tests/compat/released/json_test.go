@@ -75,7 +75,7 @@ var (
 	anyTag      = regexp.MustCompile(`json:"(\w+)`)
 	// optionalKeyDirs hold the types that routes and commands print. Only -record reads them.
 	optionalKeyDirs = []string{
-		"actors/adminclient", "actors/ops/admin", "actors/ops/backup/jobs", "actors/ops/mirror/api", "cmd/commands",
+		"internal/adminclient", "actors/ops/admin", "actors/ops/backup/jobs", "actors/ops/mirror/api", "cmd/commands",
 	}
 )
 

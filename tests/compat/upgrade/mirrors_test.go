@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 // TestDirectoriesWithMirrors opens a source and its standby. Each topic keeps its phase, and then goes on from it.

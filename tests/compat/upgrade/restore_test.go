@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/registry/idgaps"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 // restoredSuffix ends the name of a file that has what the older version reported when it restored its own backup.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 // removedSetting is in the environment only at the first start. The cluster keeps it, since the default deletes more.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 // askToStop begins a waiting cluster can-stop on each node at the same instant. The channel gets the nodes

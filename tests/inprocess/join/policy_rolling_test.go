@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 	"github.com/chronik-go/chronik/tests/harness/settingfiles"

@@ -9,7 +9,7 @@ const module = "github.com/chronik-go/chronik"
 var layers = []string{
 	"cmd", "examples", "internal/chaos",
 	"actors/broker", "actors/eventstore",
-	"actors/console", "actors/adminclient", "actors/ops",
+	"actors/console", "internal/adminclient", "actors/ops",
 	"actors/kafkaclient", "actors/local", "actors/frontend",
 	"actors/request",
 	"actors/coordinator", "actors/registry",

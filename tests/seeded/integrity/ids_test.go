@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	groupcommands "github.com/chronik-go/chronik/actors/adminclient/groups"
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
-	topiccommands "github.com/chronik-go/chronik/actors/adminclient/topics"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/registry/idgaps"
+	groupcommands "github.com/chronik-go/chronik/internal/adminclient/groups"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
+	topiccommands "github.com/chronik-go/chronik/internal/adminclient/topics"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 

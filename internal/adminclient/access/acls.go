@@ -1,0 +1,174 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/requests"
+)
+
+// find returns the ACLs that match a DescribeACLs filter, sorted.
+func find(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) ([]Rule, error) {
+	answer, err := filter.RequestWith(s.Context, client)
+	if err != nil {
+		return nil, err
+	}
+	if err := ops.ErrorOf(answer.ErrorCode, answer.ErrorMessage); err != nil {
+		return nil, err
+	}
+	return rulesOf(answer), nil
+}
+
+// findOf returns the rules of one principal that a filter picks. Stored rules may have any type of principal,
+// so a name with a colon is tried as a principal before it is taken for the name of a user.
+func findOf(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest, name string,
+) ([]Rule, error) {
+	if name != principalOf(name) && strings.Contains(name, ":") {
+		filter.Principal = &name
+		if rules, err := find(s, client, filter); err != nil || len(rules) > 0 {
+			return rules, err
+		}
+	}
+	filter.Principal = new(principalOf(name))
+	return find(s, client, filter)
+}
+
+func rulesOf(answer *kmsg.DescribeACLsResponse) []Rule {
+	rules := []Rule{}
+	for _, on := range answer.Resources {
+		for _, one := range on.ACLs {
+			rules = append(rules, Rule{
+				Principal: one.Principal, Host: one.Host, Permission: one.PermissionType, Operation: one.Operation,
+				Type: on.ResourceType, Name: on.ResourceName, Pattern: on.ResourcePatternType,
+			})
+		}
+	}
+	return sorted(rules)
+}
+
+// ListACLs prints rules.
+type ListACLs struct {
+	Who     string // A user, Group:NAME for a role, or * for everybody.
+	On      string // A topic, "cluster", or TYPE:NAME such as group:billing.
+	Subject string // A subject of the schema registry, in place of On.
+}
+
+// Result returns the rules, sorted.
+func (l *ListACLs) Result(s *ops.Session) ([]Rule, error) {
+	filter := requests.AllACLs()
+	name, err := resourceOrSubject(l.On, l.Subject)
+	if err != nil {
+		return nil, err
+	}
+	if name != "" {
+		on, err := resourceOf(name)
+		if err != nil {
+			return nil, err
+		}
+		filter.ResourceType, filter.ResourceName = on.Type, &on.Name
+		if filter.ResourcePatternType = on.Pattern; on.Pattern == kmsg.ACLResourcePatternTypeLiteral {
+			filter.ResourcePatternType = kmsg.ACLResourcePatternTypeMatch
+		}
+	}
+	if err := checkLength(l.Who); err != nil {
+		return nil, err
+	}
+	client, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	if l.Who == "" {
+		return find(s, client, filter)
+	}
+	return findOf(s, client, filter, l.Who)
+}
+
+// Run lists the rules.
+func (l *ListACLs) Run(s *ops.Session) error {
+	rules, err := l.Result(s)
+	switch {
+	case err != nil:
+		return err
+	case s.JSON:
+		return s.Value(rules)
+	}
+	return printRules(s, rules)
+}
+
+// Allow adds rules that allow something.
+type Allow struct {
+	Purpose
+	Yes bool // Do not ask before a grant to everybody, or one that makes an administrator.
+}
+
+// Run adds them.
+func (a *Allow) Run(s *ops.Session) error { return a.add(s, kmsg.ACLPermissionTypeAllow, a.Yes) }
+
+// Deny adds rules that deny something.
+type Deny struct{ Purpose }
+
+// Run adds them.
+func (d *Deny) Run(s *ops.Session) error { return d.add(s, kmsg.ACLPermissionTypeDeny, true) }
+
+func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType, yes bool) error {
+	rules, err := p.rules(permission)
+	if err != nil {
+		return err
+	}
+	client, err := s.Client()
+	if err != nil {
+		return err
+	}
+	if err := checkNotRole(s, client, p.Who); err != nil {
+		return err
+	}
+	if permission == kmsg.ACLPermissionTypeAllow {
+		if err := s.Review(ops.Review{Effects: p.effects(rules), Question: "Allow it?", Yes: yes}); err != nil {
+			return err
+		}
+	}
+	request := kmsg.NewPtrCreateACLsRequest()
+	for _, one := range rules {
+		creation := kmsg.NewCreateACLsRequestCreation()
+		creation.Principal, creation.Host = one.Principal, one.Host
+		creation.PermissionType, creation.Operation = one.Permission, one.Operation
+		creation.ResourceType, creation.ResourceName, creation.ResourcePatternType = one.Type, one.Name, one.Pattern
+		request.Creations = append(request.Creations, creation)
+	}
+	answer, err := request.RequestWith(s.Context, client)
+	if err != nil {
+		return err
+	}
+	if err := joinResults(rules, len(answer.Results), func(i int) error {
+		return ops.ErrorOf(answer.Results[i].ErrorCode, answer.Results[i].ErrorMessage)
+	}); err != nil {
+		return err
+	}
+	if s.JSON {
+		return s.Value(rules)
+	}
+	return s.Line("%s", p.sentence(permission))
+}
+
+// joinResults joins the errors of a response that has one result for each rule. Identical errors are reported
+// once.
+func joinResults(rules []Rule, answers int, problem func(int) error) error {
+	if answers != len(rules) {
+		return fmt.Errorf("the cluster gave %d answers to %d questions", answers, len(rules))
+	}
+	var problems []error
+	reported := map[string]bool{}
+	for i, one := range rules {
+		if err := problem(i); err != nil && !reported[err.Error()] {
+			reported[err.Error()] = true
+			problems = append(problems, fmt.Errorf("%s: %w", show.Text(one.resource().String()), err))
+		}
+	}
+	return errors.Join(problems...)
+}

@@ -1,0 +1,257 @@
+package records
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/schema/serde"
+)
+
+// CSV says how rows become records. The cells are the fields of the record if the table has all columns of
+// CSVOutput, or only some of them including value. In any other table, the value is the row as a JSON object.
+type CSV struct {
+	Separator   rune     // 0 detects it.
+	Columns     []string // The names of the columns, if the input has no header row.
+	KeyColumn   string   // The default is the column key, if there is one.
+	ValueColumn string   // Only this cell is the value.
+	TimeColumn  string
+}
+
+// csvInput turns rows into records.
+type csvInput struct {
+	*CSV
+	rows     csvRows
+	encoders Encoders
+	note     func(format string, values ...any)
+
+	names  []string       // The names of the columns, or nil until they are known.
+	fields map[string]int // The index of the column for each of recordColumns that has one.
+
+	types map[string]serde.FieldType // The types of the columns in the schema of the value, if it has one.
+}
+
+// next returns the next record and the number of its first line.
+func (c *csvInput) next() (*kgo.Record, int, error) {
+	if c.names == nil {
+		if err := c.readHeader(); err != nil {
+			return nil, max(1, c.rows.rowLine), err
+		}
+	}
+	row, err := c.rows.next()
+	if err == nil {
+		err = c.checkRow(row)
+	}
+	if err != nil {
+		return nil, c.rows.rowLine, err
+	}
+	record, err := c.record(row)
+	return record, c.rows.rowLine, err
+}
+
+func (c *csvInput) readHeader() (err error) {
+	if c.names = slices.Clone(c.Columns); len(c.names) == 0 {
+		if c.names, err = c.rows.next(); err != nil {
+			return err
+		}
+	}
+	columns := map[string]int{}
+	for i, name := range c.names {
+		if c.names[i] = strings.TrimSpace(strings.TrimPrefix(name, byteOrderMark)); c.names[i] == "" {
+			continue
+		}
+		name = strings.ToLower(c.names[i])
+		if _, twice := columns[name]; twice {
+			return fmt.Errorf("the header has the column %.100q twice", name)
+		}
+		columns[name] = i
+	}
+	if c.encoders.Value != nil {
+		c.types = c.encoders.Value.FieldTypes(c.names)
+	}
+	c.fields = defaultFields(columns)
+	for _, name := range decodedColumns {
+		if index, found := columns[name]; found && c.has("encoding") {
+			c.fields[name] = index
+			c.rows.in.allowDecoded()
+		}
+	}
+	for _, chosen := range [][2]string{{"key", c.KeyColumn}, {"value", c.ValueColumn}, {"time", c.TimeColumn}} {
+		field, name := chosen[0], chosen[1]
+		if index, found := columns[strings.ToLower(strings.TrimSpace(name))]; found {
+			c.fields[field] = index
+			delete(c.fields, field+"_decoded")
+		} else if name != "" {
+			return fmt.Errorf("--%s-column: there is no column %q, only %.300s",
+				field, name, strings.Join(c.names, ", "))
+		}
+	}
+	if !c.has("value") && len(c.Columns) == 0 {
+		c.note("The first row is the header. Each value is a JSON object with the fields %.300s.",
+			strings.Join(c.names, ", "))
+	}
+	if unused := c.unusedColumns(); c.has("value") && c.ValueColumn == "" && len(unused) > 0 {
+		c.note("warning: these columns are not written: %.300s", strings.Join(unused, ", "))
+	}
+	return nil
+}
+
+// unusedColumns returns the names of the columns that no field of the record comes from. It leaves out topic
+// and offset in a file of CSVOutput, where they only say where a record was read.
+func (c *csvInput) unusedColumns() []string {
+	unused := slices.Clone(c.names)
+	for field, index := range c.fields {
+		if c.has("encoding") || field != "topic" && field != "offset" {
+			unused[index] = ""
+		}
+	}
+	return slices.DeleteFunc(unused, func(name string) bool { return name == "" })
+}
+
+// defaultFields picks the columns that are fields of the record unless the user chooses others.
+func defaultFields(columns map[string]int) map[string]int {
+	fields := map[string]int{}
+	for name, index := range columns {
+		if _, hasTime := columns["time"]; name == "timestamp" && !hasTime {
+			name = "time"
+		}
+		if slices.Contains(recordColumns, name) {
+			fields[name] = index
+		}
+	}
+	_, hasValue := fields["value"]
+	if hasValue && len(fields) == len(columns) || len(fields) == len(recordColumns) {
+		return fields
+	}
+	clear(fields)
+	if index, found := columns["key"]; found {
+		fields["key"] = index
+	}
+	return fields
+}
+
+func (c *csvInput) has(field string) bool {
+	_, found := c.fields[field]
+	return found
+}
+
+// checkRow refuses a row that does not fit the header. Columns without a name and without text are ignored.
+func (c *csvInput) checkRow(row []string) error {
+	if len(row) < len(c.names) {
+		return fmt.Errorf("the row has %s, and the header has %d",
+			show.Counted(len(row), "cell", "cells"), len(c.names))
+	}
+	for i, cell := range row {
+		if (i >= len(c.names) || c.names[i] == "") && hasText(cell) {
+			return fmt.Errorf("cell %d (%.40q) has no column name: the first row must name all columns, "+
+				"without a title above it, and a cell that contains the separator needs quotes", i+1, cell)
+		}
+	}
+	if c.rows.separator == 0 && !c.has("value") && strings.ContainsAny(row[0], ";\t") {
+		return errors.New("the row has a separator, and the first row has none: " +
+			"remove any title above the header, or give --separator")
+	}
+	return nil
+}
+
+// cell returns the text for a field of the record, or "" if it has no column.
+func (c *csvInput) cell(row []string, field string) string {
+	index, found := c.fields[field]
+	switch {
+	case !found:
+		return ""
+	case c.has("encoding"): // Only the files of CSVOutput have escapes.
+		return unescapeFormulas(row[index])
+	}
+	return row[index]
+}
+
+func (c *csvInput) record(row []string) (*kgo.Record, error) {
+	one := line{
+		Topic:  text{bytes: []byte(c.cell(row, "topic"))},
+		Offset: integer{given: c.has("offset")},
+		Time:   text{bytes: []byte(strings.TrimSpace(c.cell(row, "time")))},
+		Value:  text{given: true, bytes: []byte(c.cell(row, "value"))},
+	}
+	if !c.has("value") {
+		one.Value.bytes = c.object(row)
+	}
+	if key := c.cell(row, "key"); key != "" {
+		one.Key = text{given: true, bytes: []byte(key)}
+	}
+	if partition := c.cell(row, "partition"); hasText(partition) {
+		if err := one.Partition.UnmarshalJSON([]byte(partition)); err != nil {
+			return nil, err
+		}
+	}
+	if cell := c.cell(row, "headers"); hasText(cell) && json.Unmarshal([]byte(cell), &one.Headers) != nil {
+		return nil, errHeaders
+	}
+	for word := range strings.FieldsSeq(strings.ToLower(c.cell(row, "encoding"))) {
+		if err := one.decodeCell(word); err != nil {
+			return nil, err
+		}
+	}
+	key, value := []byte(c.cell(row, "key_decoded")), []byte(c.cell(row, "value_decoded"))
+	if err := c.encoders.preferDecoded(&one, key, value); err != nil {
+		return nil, err
+	}
+	return one.record()
+}
+
+// decodeCell applies one word of the column encoding.
+func (l *line) decodeCell(word string) (err error) {
+	name, how, _ := strings.Cut(word, ":")
+	field := map[string]*text{"key": &l.Key, "value": &l.Value}[name]
+	switch {
+	case field == nil || how != "base64" && how != "null" && how != "empty":
+		return fmt.Errorf("the encoding %.40q is not key:empty, value:null, key:base64 or value:base64", word)
+	case how == "base64":
+		if field.bytes, err = base64.StdEncoding.AppendDecode([]byte{}, field.bytes); err != nil {
+			return fmt.Errorf("the %s is not base64, as the column encoding says", name)
+		}
+	case len(field.bytes) > 0:
+		return fmt.Errorf("the %s has text, and the column encoding says that it is %s", name, how)
+	case how == "null":
+		field.bytes = nil
+	default:
+		field.bytes = []byte{}
+	}
+	return nil
+}
+
+// object returns a row as JSON. Cells are strings unless a schema says otherwise, since CSV does not say
+// whether 007 or 1,5 is a number.
+func (c *csvInput) object(row []string) []byte {
+	b := []byte{'{'}
+	for i, name := range c.names {
+		field, cell := c.types[name], strings.TrimSpace(row[i])
+		if field.Named && (cell == "" || cell[0] == '{' || cell[0] == '[') {
+			field.Unquoted = true
+		}
+		if name == "" || field.Unquoted && !field.Nullable && cell == "" {
+			continue
+		}
+		if len(b) > 1 {
+			b = append(b, ',')
+		}
+		b = append(show.AppendJSON(b, name), ':')
+		switch {
+		case field.Unquoted && cell == "":
+			b = append(b, "null"...)
+		case field.Unquoted && (strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false")):
+			b = append(b, strings.ToLower(cell)...)
+		case field.Unquoted && json.Valid([]byte(cell)):
+			b = append(b, cell...)
+		default:
+			b = show.AppendJSON(b, row[i])
+		}
+	}
+	return append(b, '}')
+}
