@@ -10,7 +10,7 @@ import (
 	"github.com/petermattis/goid"
 	"github.com/rs/zerolog"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // phase is the lifecycle stage of a cell. It never goes back.
@@ -146,7 +146,7 @@ func newCell(s *System, parent *cell, name string, spec Spec) *cell {
 
 // spawn makes a child in the actor's turn.
 func (c *cell) spawn(name string, spec Spec) *cell {
-	progress.Advance()
+	liveness.Advance()
 	switch {
 	case c.phase != alive:
 		panic(fmt.Sprintf("BUG: got a spawn of %s in %s, which is stopping", name, c.path()))

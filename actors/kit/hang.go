@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // HangPolicy says how long an actor may take for one message, and what follows if it takes longer. It has an
@@ -34,7 +34,7 @@ type HangPolicy struct {
 // call it.
 func (c *Context) Advance() {
 	c.cell.endIfFenced()
-	progress.Advance()
+	liveness.Advance()
 }
 
 // Remedy is what kit does about an actor that hangs. A goroutine cannot be stopped, so the remedies differ in

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // Mailbox selects how messages are delivered to an actor. The zero value is OneByOne.
@@ -345,7 +345,7 @@ func (b Batch) All() iter.Seq[any] {
 			if callerIsFenced() {
 				panic(fencedTurn{})
 			}
-			if progress.Advance(); !yield(b.Messages[at]) {
+			if liveness.Advance(); !yield(b.Messages[at]) {
 				return
 			}
 		}

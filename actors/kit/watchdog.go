@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // The watchdog finds actors that take too long for a message, including those that will never finish. It
@@ -62,7 +62,7 @@ type watchdog struct {
 	slowAfter time.Duration // 0: slow turns are not logged
 
 	// Only check uses these, and two checks never overlap.
-	watchers map[*progress.Watcher]uint64 // of the long turns, with the tick at which each was last seen
+	watchers map[*liveness.Watcher]uint64 // of the long turns, with the tick at which each was last seen
 	cpuWait  time.Duration                // how long the last check has waited for a CPU
 
 	// Under the lock of the workers.
@@ -88,7 +88,7 @@ type observation struct {
 	number   uint64            // of the turn
 	noted    uint64            // currentMessage.tick
 	first    uint64            // the tick before the message was first seen
-	watcher  *progress.Watcher // nil until the turn is long
+	watcher  *liveness.Watcher // nil until the turn is long
 	still    time.Duration     // for how long the turn has had a CPU without advancing
 	examined int               // see examineStack
 	slow     bool
@@ -108,7 +108,7 @@ func newWatchdog(s *System, w *workers, slowAfter time.Duration) *watchdog {
 	if s.hangAfter > 0 && (slowAfter <= 0 || d.every > hangCheckEvery) {
 		d.every = hangCheckEvery
 	}
-	d.watchers = make(map[*progress.Watcher]uint64)
+	d.watchers = make(map[*liveness.Watcher]uint64)
 	d.tick.Store(1)
 	d.long.Store(new([]LongTurn))
 	w.watchdog = d
@@ -278,7 +278,7 @@ func (d *watchdog) examine(t runningTurn, credit time.Duration, stacks *stacks) 
 	}
 	switch {
 	case t.watcher == nil:
-		t.watcher, t.still = progress.Watch(t.goroutine), t.held
+		t.watcher, t.still = liveness.Watch(t.goroutine), t.held
 	case t.watcher.Advanced():
 		t.still, t.hung = 0, t.fenced
 	default:

@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -75,7 +75,7 @@ func (m *Machine) Apply(entries []applier.Entry) ([]any, error) {
 			return nil, fmt.Errorf("apply metadata entry %d: %w", entry.Index, err)
 		}
 		m.config.Current.History.AddCommand(command)
-		progress.Advance()
+		liveness.Advance()
 		next, event := m.image.Apply(command)
 		m.image, m.index = next, entry.Index
 		results[i], events = event, append(events, event)

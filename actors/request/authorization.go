@@ -5,7 +5,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/internal/evidence"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -92,7 +92,7 @@ var authorizationErrors = map[acl.ResourceType]protocol.Code{
 // May reports whether client c may perform operation on a resource. Unlike Refusal, it does not audit a
 // denial, so it suits filtering lists and computing authorized operations.
 func (e *Env) May(c Client, operation acl.Operation, on acl.Resource) bool {
-	progress.Advance() // A request asks this for each resource that it works on.
+	liveness.Advance() // A request asks this for each resource that it works on.
 	if e.exemptFromACLs(c) {
 		return true
 	}

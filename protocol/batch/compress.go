@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // compress returns data under a codec, with the framing that Java clients use. The level is that of Kafka's
@@ -121,7 +121,7 @@ const stepBytes = 1 << 20
 
 func writeInSteps(w io.Writer, data []byte) {
 	for step := range slices.Chunk(data, stepBytes) {
-		progress.Advance()
+		liveness.Advance()
 		_, err := w.Write(step)
 		must(err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/petermattis/goid"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // prose is text that has something to find for each level.
@@ -48,7 +48,7 @@ func TestEachLevelOfCompressionCanBeReadAndCounts(t *testing.T) {
 func TestLargeDataIsCompressedInSteps(t *testing.T) {
 	data := bytes.Repeat([]byte("0123456789"), stepBytes/4)
 	for _, codec := range []Codec{Gzip, LZ4, Zstd, Zstd} { // The second encoder of zstd comes from the pool.
-		watcher := progress.Watch(goid.Get())
+		watcher := liveness.Watch(goid.Get())
 		compressed := compress(codec, 0, data)
 		if watcher.Stop(); !watcher.Advanced() {
 			t.Errorf("%v: the compression has shown no progress", codec)

@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -148,7 +148,7 @@ func (s *stream) more(need int) error {
 		if s.end == len(s.window) {
 			s.slideOrGrow()
 		}
-		progress.Advance()
+		liveness.Advance()
 		n, err := s.decoder.Read(s.window[s.end:])
 		s.end += n
 		s.total += n

@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -98,7 +98,7 @@ func (ps *proposals) takeOffered() {
 
 // offer prepares one request, or answers it.
 func (ps *proposals) offer(p *Propose) {
-	progress.Advance()
+	liveness.Advance()
 	waiter := applier.Waiter{ReplyTo: p.ReplyTo, Token: p.Token}
 	await, awaitsISR := p.Request.(AwaitMinISR)
 	switch {

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -29,15 +29,15 @@ type Dir struct {
 	home    atomic.Pointer[Dir]           // see TrackList
 	durable atomic.Pointer[atomic.Uint64] // see Follow
 
-	mu      progress.Mutex // also held while meta is written, so that no change of it gets lost
+	mu      liveness.Mutex // also held while meta is written, so that no change of it gets lost
 	metaMu  sync.Mutex     // suffices to read meta, and is never held while the disk works
 	meta    meta
 	history historyFile
 
-	addressesMu progress.Mutex // held while the file of addresses is used
+	addressesMu liveness.Mutex // held while the file of addresses is used
 	addresses   []byte         // its content, or nil
 
-	shardsMu progress.Mutex // held while the files about shards are used
+	shardsMu liveness.Mutex // held while the files about shards are used
 	shards   []byte         // the content of the list, or nil
 	marks    []byte         // the same for the positions
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -35,7 +35,7 @@ type peer struct {
 // rises. Any goroutine may use it.
 type peerTable struct {
 	dir     *folder
-	flushMu progress.Mutex   // held while the file is written; comes before peersMu
+	flushMu liveness.Mutex   // held while the file is written; comes before peersMu
 	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
 	byNode  map[int32][]peer // the latest first; a slice is never changed
 	dirty   bool             // some of that is not on the disk yet

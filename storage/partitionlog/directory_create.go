@@ -3,7 +3,7 @@ package partitionlog
 import (
 	"path"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -61,7 +61,7 @@ func (f *files) syncNames() error {
 // whose entry is durable. A topic may have thousands of partitions, and one fsync of the parent covers all
 // that existed when it began.
 type parentNames struct {
-	mu progress.Mutex // held while the names are made durable
+	mu liveness.Mutex // held while the names are made durable
 	of map[string]*madeNames
 }
 

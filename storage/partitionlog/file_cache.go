@@ -3,7 +3,7 @@ package partitionlog
 import (
 	"hash/crc32"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -18,10 +18,10 @@ type HandleCache struct {
 	indexes filecache.Pool
 	// flushing keeps flushes of one directory apart, also those of two Logs that a process had there one
 	// after the other. Directories share the locks by the hash of their names.
-	flushing [64]progress.Mutex
+	flushing [64]liveness.Mutex
 	// owning guards dirOwners, which is keyed by directory. A compaction or readers may still use a failed
 	// Log when the next Log is opened.
-	owning    progress.Mutex
+	owning    liveness.Mutex
 	dirOwners map[string]*dirOwner
 	opened    uint64 // Logs so far
 	parents   parentNames
@@ -102,7 +102,7 @@ func (c *HandleCache) IndexBytes() int64 {
 }
 
 // flushing returns the lock that a flush of the directory holds.
-func (f *files) flushing() *progress.Mutex {
+func (f *files) flushing() *liveness.Mutex {
 	locks := &f.handles.flushing
 	return &locks[crc32.ChecksumIEEE([]byte(f.dir))%uint32(len(locks))]
 }

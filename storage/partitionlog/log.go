@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
@@ -20,7 +20,7 @@ import (
 type Log struct {
 	// mu is held by the owner in each of its calls, by ConfirmRemote, by a Sort, and by a compaction while it
 	// swaps segments.
-	mu     progress.Mutex
+	mu     liveness.Mutex
 	files  *files
 	config Config
 	view   atomic.Pointer[View]

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -47,7 +47,7 @@ type recentRead struct {
 type verification struct {
 	begun time.Time
 	done  chan struct{}
-	owner progress.Owner // the goroutine that verifies
+	owner liveness.Owner // the goroutine that verifies
 	// The bytes from start to good are verified, for a read that is limited to end. All are 0 after a failure.
 	start, good, end SegmentPosition
 }

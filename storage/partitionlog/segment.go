@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/filecache"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
@@ -50,7 +50,7 @@ type files struct {
 	// the lock of flushes.
 	metadata []byte
 	// naming is held while names are made durable. namingFailed is the first such sync that failed.
-	naming       progress.Mutex
+	naming       liveness.Mutex
 	namingFailed error
 	// manifestWanted counts reasons to write the manifest; manifestWritten is the count it was written at.
 	manifestWanted, manifestWritten atomic.Uint64
@@ -64,7 +64,7 @@ type files struct {
 	// purge is what compaction has taken that a replica which was away may lack (compaction_purge.go).
 	purge purge
 	// noting is held while chronik-compaction is written, noted is its content.
-	noting progress.Mutex
+	noting liveness.Mutex
 	noted  *format.CompactionProgress // nil: nothing
 	marked bool                       // chronik-purged exists
 	// swapped says that chronik-compaction names a swap of segments that is over. Guarded by the lock
@@ -141,14 +141,14 @@ type Segment struct {
 
 	handle  atomic.Pointer[filecache.Handle]
 	written atomic.Pointer[filecache.Handle] // has unsynced data
-	opening progress.Mutex                   // one goroutine at a time opens the file
+	opening liveness.Mutex                   // one goroutine at a time opens the file
 	gone    atomic.Bool
 	// replaced says that the segment is gone because a compacted one has taken its place.
 	replaced atomic.Bool
 
 	info    atomic.Pointer[format.SealedInfo] // nil while it is the active segment
 	index   atomic.Pointer[loadedIndex]
-	loading progress.Mutex     // one goroutine at a time loads the index
+	loading liveness.Mutex     // one goroutine at a time loads the index
 	partial *partialIndexError // guarded by loading
 
 	// The damage in the file and in the shared ranges. See maxDamage for their bound.

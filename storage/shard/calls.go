@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // A goroutine cannot be taken out of a system call. So each call to a further disk runs on a goroutine of its
@@ -73,7 +73,7 @@ func (c *Condition) refusal(next *call) error {
 
 // do returns nil when the call has run. After an error it may still run, or have run.
 func (c *Condition) do(next *call) error {
-	progress.Advance()
+	liveness.Advance()
 	if c.inline {
 		err := c.refusal(next)
 		if err == nil {

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync/atomic"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -40,7 +40,7 @@ type Store struct {
 
 	// summaryMu guards summaries and file.summary, and is held while runs move between memory and summary
 	// files. The WAL never takes it, and a reader only to repair a damaged summary file.
-	summaryMu progress.Mutex
+	summaryMu liveness.Mutex
 	summaries []*summaryFile // ascending
 
 	dropped []uint32 // see RemoveUnreused

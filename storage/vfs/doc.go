@@ -30,7 +30,7 @@
 // Calls to OS and Mem count as progress of the calling actor, so many slow calls are not taken for a
 // hang.
 //
-// Every storage package imports vfs, and vfs imports only internal/progress.
+// Every storage package imports vfs, and vfs imports only internal/liveness.
 //
 // This package is part of the supported API.
 package vfs

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // Mem is an in-memory [FS] for tests. It tracks which changes have been synced, so that it can simulate a
@@ -322,7 +322,7 @@ func parts(name string) []string {
 }
 
 func (m *Mem) lookup(name string) *memNode {
-	progress.Advance()
+	liveness.Advance()
 	at := m.root
 	for _, part := range parts(name) {
 		if at = at.names[part]; at == nil {

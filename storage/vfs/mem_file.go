@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // memPageSize is the unit of memory of file content, less than a page of a kernel, since most files are
@@ -129,7 +129,7 @@ type memFile struct {
 }
 
 func (f *memFile) check(op string, writes bool) error {
-	progress.Advance()
+	liveness.Advance()
 	if f.closed {
 		return pathError(op, f.name, fs.ErrClosed)
 	}

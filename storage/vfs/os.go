@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // New files are accessible only to their owner, because records may be confidential.
@@ -31,22 +31,22 @@ func (osFS) Create(name string) (File, error) {
 func (osFS) OpenReadWrite(name string) (File, error) { return opened(osOpen(name, os.O_RDWR)) }
 
 func (osFS) Remove(name string) error {
-	progress.Advance()
+	liveness.Advance()
 	return os.Remove(name)
 }
 
 func (osFS) Rename(from, to string) error {
-	progress.Advance()
+	liveness.Advance()
 	return os.Rename(from, to)
 }
 
 func (osFS) MkdirAll(dir string) error {
-	progress.Advance()
+	liveness.Advance()
 	return os.MkdirAll(dir, dirMode)
 }
 
 func (osFS) List(dir string) ([]string, error) {
-	progress.Advance()
+	liveness.Advance()
 	handle, err := os.Open(dir)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (osFS) List(dir string) ([]string, error) {
 }
 
 func (osFS) Stat(name string) (Info, error) {
-	progress.Advance()
+	liveness.Advance()
 	info, err := os.Stat(name)
 	if err != nil {
 		return Info{}, err
@@ -79,7 +79,7 @@ func holes(info os.FileInfo) int64 {
 }
 
 func (osFS) OpenDir(dir string) (Dir, error) {
-	progress.Advance()
+	liveness.Advance()
 	handle, err := os.Open(dir)
 	if err != nil {
 		return nil, err // not handle: a nil pointer would be a Dir that is not nil
@@ -120,7 +120,7 @@ func (osFS) Lock(name string) (File, error) {
 }
 
 func (osFS) Free(name string) (Space, error) {
-	progress.Advance()
+	liveness.Advance()
 	var stat unix.Statfs_t
 	if err := ignoreInterrupts(func() error { return unix.Statfs(name, &stat) }); err != nil {
 		return Space{}, &os.PathError{Op: "statfs", Path: name, Err: err}

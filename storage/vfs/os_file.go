@@ -4,7 +4,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // osFile is an open file of the real file system.
@@ -16,7 +16,7 @@ type osFile struct {
 // osOpen opens a file. os.OpenFile would take four more system calls to find out that the network poller does
 // not accept regular files.
 func osOpen(name string, flag int) (*osFile, error) {
-	progress.Advance()
+	liveness.Advance()
 	var fd int
 	err := ignoreInterrupts(func() (err error) {
 		fd, err = syscall.Open(name, flag|syscall.O_CLOEXEC, fileMode)
@@ -35,22 +35,22 @@ func osOpen(name string, flag int) (*osFile, error) {
 }
 
 func (f *osFile) ReadAt(p []byte, offset int64) (int, error) {
-	progress.Advance()
+	liveness.Advance()
 	return f.file.ReadAt(p, offset)
 }
 
 func (f *osFile) WriteAt(p []byte, offset int64) (int, error) {
-	progress.Advance()
+	liveness.Advance()
 	return f.file.WriteAt(p, offset)
 }
 
 func (f *osFile) Close() error {
-	progress.Advance()
+	liveness.Advance()
 	return f.file.Close()
 }
 
 func (f *osFile) Truncate(size int64) error {
-	progress.Advance()
+	liveness.Advance()
 	return f.file.Truncate(size)
 }
 
@@ -65,7 +65,7 @@ func (f *osFile) Size() (int64, error) {
 }
 
 func (f *osFile) control(use func(fd int)) error {
-	progress.Advance()
+	liveness.Advance()
 	return f.raw.Control(func(fd uintptr) { use(int(fd)) })
 }
 

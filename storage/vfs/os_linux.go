@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // maxVectors is IOV_MAX: the kernel takes no more buffers in one call.
@@ -68,7 +68,7 @@ func advance(buffers [][]byte, n int) ([][]byte, int) {
 }
 
 func (f *osFile) pwritev(vectors []unix.Iovec, offset int64) (int, error) {
-	progress.Advance()
+	liveness.Advance()
 	var n int
 	var failed error
 	err := f.raw.Control(func(fd uintptr) {

@@ -6,7 +6,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -49,7 +49,7 @@ func deleteACLs(tail *image.Image, r DeleteACLs) (*metadatapb.Command, error) {
 	var removed []acl.Binding
 	left := tail.ACLs()
 	for _, filter := range r.Filters {
-		progress.Advance()
+		liveness.Advance()
 		for one := range left.Matching(filter) {
 			left, removed = left.Without(one), append(removed, one)
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -139,7 +139,7 @@ func (b *balancer) take(from *node, at int, to *node) {
 // choose returns the index of the candidate that should move between two nodes, or -1. It prefers the weight
 // with which the differences in weight and in count would vanish together, which takes the fewest moves.
 func (b *balancer) choose(from, to *node, t tolerance) int {
-	progress.Advance()
+	liveness.Advance()
 	x, y := b.share(from), b.share(to)
 	if y.count == 0 {
 		t.swing = 0 // no fluctuation explains an empty node

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // blocked counts the replicas that cannot leave a node for one cause.
@@ -113,7 +113,7 @@ func (n *node) forced() bool { return n.ForceAfter > 0 || n.Unstored != nil && n
 // moveOff moves the replica on a node to another one, and reports whether it could. With fewer it drops the
 // replica if every node that stays in the cluster and runs has one already.
 func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer bool) bool {
-	progress.Advance()
+	liveness.Advance()
 	to := m.destination(p, from, (*node).eligible)
 	if to == nil {
 		spare := slices.ContainsFunc(m.nodes, func(n *node) bool {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/internal/spelling"
 )
 
@@ -47,7 +47,7 @@ func (m *model) grow() {
 // growPartition plans the growth to the factor that a partition gets by itself or on request. It returns why
 // that is not possible, or "".
 func (m *model) growPartition(p *partition, automatic, requested int) (cause string) {
-	progress.Advance()
+	liveness.Advance()
 	factor := requested
 	if m.improves() && !p.Pinned {
 		factor = max(factor, automatic)

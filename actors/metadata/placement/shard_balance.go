@@ -8,7 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // This file moves replicas between the shards of a node, for space and for balance. Every move for balance
@@ -203,7 +203,7 @@ func (s *ShardPlanner) slopeOf(from, to int, t tolerance, withRates bool) (found
 
 // bestMove returns the move for balance that lowers the sum most. replica is -1 if there is none.
 func (s *ShardPlanner) bestMove(t tolerance, withRates bool) (replica, to int) {
-	progress.Advance()
+	liveness.Advance()
 	slopes := make([][]slope, len(s.Shards))
 	for from := range s.Shards {
 		for to := range s.Shards {

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -205,7 +205,7 @@ func (b *planner) missingReplica(topic *image.Topic, index int32) (partitionRef,
 func (b *planner) propose(replica *partition.Replica, records []byte,
 	answer *kmsg.ProduceResponseTopicPartition,
 ) {
-	progress.Advance()
+	liveness.Advance()
 	if err := b.authorizeTargetOffset(records); err != nil {
 		b.gather.refuse(refOf(replica), answer, err)
 		return

@@ -11,7 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
-	turns "github.com/chronik-go/chronik/internal/progress"
+	turns "github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 

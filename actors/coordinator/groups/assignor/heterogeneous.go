@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // heterogeneous divides topics among members with different subscriptions. Members first keep what they had.
@@ -56,7 +56,7 @@ func subscribersOf(members []Member) ([]records.TopicID, map[records.TopicID][]i
 
 // leastLoaded returns the subscriber of a topic that has the fewest partitions.
 func (m *balancer) leastLoaded(topic records.TopicID) int {
-	progress.Advance()
+	liveness.Advance()
 	subscribers := m.subscribers[topic]
 	best := subscribers[0]
 	for _, i := range subscribers[1:] {

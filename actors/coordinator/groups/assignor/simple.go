@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // SimpleName is the name of the assignor of share groups.
@@ -116,7 +116,7 @@ func (c *cohort) has(i int, at topicPartition) bool {
 
 // next gives a member one more partition, and returns those that still need members.
 func (c *cohort) next(i int, free []topicPartition) []topicPartition {
-	progress.Advance()
+	liveness.Advance()
 	n := slices.IndexFunc(free, func(at topicPartition) bool { return !c.has(i, at) })
 	if n < 0 {
 		n = 0

@@ -7,7 +7,7 @@ import (
 	"regexp/syntax"
 	"slices"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -66,7 +66,7 @@ func compile(expression string) (*regexp.Regexp, error) {
 func (e *entry) matchAll(names iter.Seq[string]) bool {
 	var found []string
 	for name := range names {
-		progress.Advance()
+		liveness.Advance()
 		if e.matcher.MatchString(name) {
 			found = append(found, name)
 		}
@@ -96,7 +96,7 @@ func (t *table) rebuild(names func() iter.Seq[string]) {
 // added takes note of a new topic.
 func (t *table) added(name string) {
 	for expression, one := range t.entries {
-		progress.Advance()
+		liveness.Advance()
 		if !one.matcher.MatchString(name) {
 			continue
 		}

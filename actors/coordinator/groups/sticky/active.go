@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // assignActive assigns each task to one thread: to its previous owner unless that exceeds its quota, and
@@ -112,7 +112,7 @@ func (d *assignment) byNeed(free []records.Task) []records.Task {
 // bestForActive chooses the thread for an unassigned task among those below their quota: the thread whose
 // process has the most recent state of the task, or else the least loaded thread.
 func (d *assignment) bestForActive(t records.Task) *thread {
-	progress.Advance()
+	liveness.Advance()
 	var best *thread
 	for _, w := range d.threads {
 		if len(w.active) < w.quota && (best == nil || d.prefers(t, w, best)) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // taskHolders maps each stateful task to the threads that have it, starting with the active thread.
@@ -84,7 +84,7 @@ func (d *assignment) separate(holders taskHolders, most int) bool {
 // bestForStandby returns the best thread for another standby of a task, or nil if all processes have the
 // task.
 func (d *assignment) bestForStandby(t records.Task, holders []*thread, most int) *thread {
-	progress.Advance()
+	liveness.Advance()
 	type rank struct {
 		clashes, full, new int
 		load               float64
@@ -152,7 +152,7 @@ func (d *assignment) balance(holders taskHolders) bool {
 // movable returns the index of a standby task that can move between the two threads, or -1. It prefers a task
 // whose state the source lacks or the destination has.
 func (d *assignment) movable(from, to *thread, holders taskHolders) int {
-	progress.Advance()
+	liveness.Advance()
 	best, least := -1, 0
 	for at, t := range from.standby {
 		sibling := from.process == to.process

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 )
 
 // Origin says what is recorded of an ACL of this cluster.
@@ -47,7 +47,7 @@ func (c ACLComparison) Plan() ACLPlan {
 	allowed := Filter(slices.Concat(plan.Both, Filter(absent, c.Selection.SelectsACL)), ACL.Allows)
 	// A DENY goes with every ALLOW that it restricts, whichever topics are selected.
 	needed := func(rule ACL) bool {
-		progress.Advance()
+		liveness.Advance()
 		return c.Selection.SelectsACL(rule) || rule.Denies() && slices.ContainsFunc(allowed, rule.Overlaps)
 	}
 	plan.Add = Filter(absent, func(rule ACL) bool { return needed(rule) && !c.opensForeignTopic(rule) })
@@ -58,7 +58,7 @@ func (c ACLComparison) Plan() ACLPlan {
 		return rule.Allows() && (origin == Shared || origin == Moved || origin == Copied && !needed(rule))
 	})
 	for _, rule := range Filter(extra, needed) {
-		progress.Advance()
+		liveness.Advance()
 		switch origin := c.Origin(rule); {
 		case origin == Unrecorded, origin == Moved:
 			plan.Foreign = append(plan.Foreign, rule)
@@ -111,7 +111,7 @@ func (p *ACLPlan) Problems() (problems []error) {
 // additions, because access.open_unruled lets everybody use a resource while it has no ACL.
 func (p *ACLPlan) Withdrawn() []ACL {
 	return Filter(p.Remove, func(rule ACL) bool {
-		progress.Advance()
+		liveness.Advance()
 		return rule.Allows() && !slices.ContainsFunc(p.Add, rule.Overlaps)
 	})
 }

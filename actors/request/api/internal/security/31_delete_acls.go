@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
-	"github.com/chronik-go/chronik/internal/progress"
+	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -78,7 +78,7 @@ func (a *aclDeletion) Response() kmsg.Response {
 // matching returns the ACLs that a filter picks, as far as the client can decode them.
 func (a *aclDeletion) matching(removed acl.Set, filter acl.Filter,
 ) []kmsg.DeleteACLsResponseResultMatchingACL {
-	progress.Advance()
+	liveness.Advance()
 	var found []kmsg.DeleteACLsResponseResultMatchingACL
 	for one := range removed.Matching(filter) {
 		if !canDecode(a.version, filter, one) {

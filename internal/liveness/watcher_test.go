@@ -1,6 +1,6 @@
 //test:race
 
-package progress
+package liveness
 
 import (
 	"runtime"

@@ -1,4 +1,4 @@
-// Package progress lets a watchdog tell long work from a hang. Work calls Advance after each step, and a
+// Package liveness lets a watchdog tell long work from a hang. Work calls Advance after each step, and a
 // Watcher reports whether a goroutine has done so. A goroutine that waits for another one, through a Mutex or
 // an Owner, advances whenever that one does.
 //
@@ -7,4 +7,4 @@
 //
 // The package has no clock and decides nothing. Any package may import it. It is not part of the supported
 // API.
-package progress
+package liveness
