@@ -44,8 +44,8 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
 	"github.com/chronik-go/chronik/cmd/commands/transactions"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	checks "github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
 )

@@ -1,11 +1,11 @@
-// Package client holds no code. The packages below it are the admin client that the command line
+// Package adminclient holds no code. The packages below it are the admin client that the command line
 // (cmd/commands) and the web console (actors/console/pages) share, so that both validate, perform and explain
 // a task in the same way.
 //
 //	topics, groups, access, records   the operations, which use the Kafka protocol through franz-go
 //	transactions                      the same for transactions, and what holds back a last stable offset
 //	ops                               the session in which an operation runs, and common errors and parsers
-//	show                              formatting of results as tables or JSON
+//	statustext                        the status and the plan of a cluster in words
 //	nodeapi                           a client for a node's HTTP admin API
 //
 // These packages parse no command line, open no terminal and find no cluster: their caller provides
@@ -16,4 +16,4 @@
 // returns it as a value, and Plan returns what Run would ask the user to confirm.
 //
 // This package is not part of the supported API.
-package client
+package adminclient

@@ -2,9 +2,9 @@
 //
 // # Structure
 //
-// A page is one Go file and one template. It runs operations of the admin client (internal/adminclient), which
-// the command line uses too, and renders their results. The operations run in this process, with a Kafka
-// client that is authenticated as the console user (see package console).
+// A page is one Go file and one template. It runs operations of the admin client (internal/adminclient),
+// which the command line uses too, and renders their results. The operations run in this process, with a
+// Kafka client that is authenticated as the console user (see package console).
 //
 //	site.go          routing and security headers
 //	login.go         authentication, login and logout

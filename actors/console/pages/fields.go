@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // numberField parses a whole number from least to most, also as the console prints it. An empty field gives

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/internal/adminclient/groups"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 func addGroupPage() {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/internal/adminclient/groups"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // maxMoves bounds the partitions that are listed before a group is moved.

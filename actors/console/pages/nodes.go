@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/internal/spelling"
 )
 

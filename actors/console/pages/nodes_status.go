@@ -8,7 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/statustext"
 )
 
 // statusTime bounds the wait for another node that has stopped answering but is not yet known to be down.
@@ -23,7 +23,7 @@ type nodeRow struct {
 }
 
 // Scrubbed returns the age of the last scrub pass, and the progress of a running one.
-func (r nodeRow) Scrubbed() string { return show.Scrubbed(r.Scrub) }
+func (r nodeRow) Scrubbed() string { return statustext.Scrubbed(r.Scrub) }
 
 // nodeRows returns the state of each node.
 func nodeRows(own admin.Status, statuses map[int32]*admin.Status) (rows []nodeRow) {
@@ -40,7 +40,7 @@ func nodeRows(own admin.Status, statuses map[int32]*admin.Status) (rows []nodeRo
 		case !row.Status.Ready:
 			row.State, row.Mood = "not ready", "odd"
 		}
-		if more := show.NodeState(one); more != "" {
+		if more := statustext.NodeState(one); more != "" {
 			row.State += ", " + more
 			if one.Alive {
 				row.Mood = "odd"

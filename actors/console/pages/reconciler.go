@@ -6,7 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/statustext"
 )
 
 func addReconcilerPage() {
@@ -64,7 +64,8 @@ func showReconciler(v *pageRequest) (any, error) {
 		return nil, err
 	}
 	shown := &reconcilerShown{
-		Plan: p, Summary: sentencesOf(show.PlanSummary(&p)...), Warnings: sentencesOf(status.RackWarnings()...),
+		Plan: p, Summary: sentencesOf(statustext.PlanSummary(&p)...),
+		Warnings: sentencesOf(status.RackWarnings()...),
 	}
 	for _, one := range p.Obstacles {
 		if one.Disk {
@@ -84,11 +85,11 @@ func showReconciler(v *pageRequest) (any, error) {
 		} else if one.State != admin.NodeActive {
 			mood = "odd"
 		}
-		nodes = append(nodes, plannedNode{one, show.PlannedState(one), mood})
+		nodes = append(nodes, plannedNode{one, statustext.PlannedState(one), mood})
 	}
 	var planned []plannedMove
 	for _, one := range p.Moves {
-		planned = append(planned, plannedMove{one, show.MoveChange(one), show.MoveReason(one)})
+		planned = append(planned, plannedMove{one, statustext.MoveChange(one), statustext.MoveReason(one)})
 	}
 	shown.Unlisted = p.Running + p.Waiting + p.Held - len(planned)
 	shown.Nodes = tableOf(v, "nodes", nodes, plannedNodeColumns()...)
@@ -122,7 +123,7 @@ func plannedNodeColumns() []column[plannedNode] {
 func plannedDisks(v *pageRequest, disks []reconciler.Disk) list[plannedDisk] {
 	var rows []plannedDisk
 	for _, disk := range disks {
-		rows = append(rows, plannedDisk{disk, show.PlannedDiskState(disk)})
+		rows = append(rows, plannedDisk{disk, statustext.PlannedDiskState(disk)})
 	}
 	return tableOf(v, "disks", rows,
 		numberColumn("node", "Node", func(d plannedDisk) int32 { return d.Node }).ascending().left().byDefault(),

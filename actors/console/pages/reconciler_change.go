@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 func planMaintenance(v *pageRequest) (*plan, error) {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // cellShown is the result of a column for one record.

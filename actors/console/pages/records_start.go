@@ -12,8 +12,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // recordsStart parses the field "Begin with" and the Live button. The default position means the newest

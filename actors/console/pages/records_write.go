@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/adminclient/records"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // recordWritten is a record for write --json. What is nil there is null.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol"
 )
 

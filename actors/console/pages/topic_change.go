@@ -9,9 +9,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/request"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/topics"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 func addTransactionPages() {

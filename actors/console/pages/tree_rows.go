@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // treeRow is a row of the supervision tree: one actor, or many of one kind.

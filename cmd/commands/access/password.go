@@ -10,7 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // maxPasswordBytes limits what is read as a password, so that a wrong file is noticed at once.

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // progress shows what the runs are doing. On a terminal the latest event replaces the one before it.

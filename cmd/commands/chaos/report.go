@@ -7,8 +7,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 type verdict string

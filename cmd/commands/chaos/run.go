@@ -17,10 +17,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/cmd/commands/dev"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 	"github.com/chronik-go/chronik/internal/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // nodeSettings let groups form and rebalance quickly. --set overrides them.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/events"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 type eventsCommand struct {

@@ -6,7 +6,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/statustext"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 type planCommand struct{}
@@ -32,7 +33,7 @@ func (*planCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Pri
 	printLoad(out, &plan)
 	printPlannedDisks(out, &plan)
 	printMoves(out, &plan)
-	for _, line := range show.PlanSummary(&plan) {
+	for _, line := range statustext.PlanSummary(&plan) {
 		printLine(out, "%s", line)
 	}
 	for _, one := range plan.Recoveries {
@@ -55,8 +56,8 @@ func printLoad(out *show.Printer, plan *admin.Plan) {
 		if n.DiskPercent >= 0 {
 			disk = fmt.Sprintf("%d %%", n.DiskPercent)
 		}
-		table.Row(fmt.Sprint(n.ID), show.PlannedState(n), orDash(n.Rack), n.Replicas, show.Right(size), n.Leaders,
-			show.Right(traffic), show.Right(disk))
+		table.Row(fmt.Sprint(n.ID), statustext.PlannedState(n), orDash(n.Rack), n.Replicas, show.Right(size),
+			n.Leaders, show.Right(traffic), show.Right(disk))
 	}
 	end(out, table)
 }
@@ -71,7 +72,7 @@ func printPlannedDisks(out *show.Printer, plan *admin.Plan) {
 		if disk.Percent >= 0 {
 			percent = fmt.Sprintf("%d %%", disk.Percent)
 		}
-		table.Row(fmt.Sprint(disk.Node), disk.Path, show.PlannedDiskState(disk), disk.Replicas,
+		table.Row(fmt.Sprint(disk.Node), disk.Path, statustext.PlannedDiskState(disk), disk.Replicas,
 			show.Right(show.Bytes(disk.Bytes)), disk.Leaders, show.Right(percent))
 	}
 	end(out, table)
@@ -83,8 +84,8 @@ func printMoves(out *show.Printer, plan *admin.Plan) {
 	}
 	table := out.Table("PARTITION", "STATE", "MOVE", "TO COPY", "WHY")
 	for _, m := range plan.Moves {
-		table.Row(fmt.Sprintf("%s-%d", m.Topic, m.Partition), m.State, show.MoveChange(m),
-			show.Right(show.Bytes(m.BytesLeft)), show.MoveReason(m))
+		table.Row(fmt.Sprintf("%s-%d", m.Topic, m.Partition), m.State, statustext.MoveChange(m),
+			show.Right(show.Bytes(m.BytesLeft)), statustext.MoveReason(m))
 	}
 	end(out, table)
 	if all := plan.Running + plan.Waiting + plan.Held; all > len(plan.Moves) {

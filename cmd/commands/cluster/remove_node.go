@@ -10,7 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/statustext"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 type removeNodeCommand struct {
@@ -141,7 +142,7 @@ func (w *removalWatcher) printProgress(p admin.NodeProgress) {
 		text += " and " + show.Counted(p.Witnesses, "witness", "witnesses")
 	}
 	if p.BytesLeft > 0 {
-		text += ": " + show.Left(p.BytesLeft, p.SecondsLeft)
+		text += ": " + statustext.Left(p.BytesLeft, p.SecondsLeft)
 	}
 	printLine(w.out, "%s", text)
 }

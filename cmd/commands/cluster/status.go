@@ -11,7 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/statustext"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/raftactor/health"
 )
 
@@ -147,7 +148,7 @@ func printNodes(out *show.Printer, s *admin.Status) {
 		if node.ID == s.Controller {
 			state += ", controller"
 		}
-		if more := show.NodeState(node); more != "" {
+		if more := statustext.NodeState(node); more != "" {
 			state += ", " + more
 		}
 		row := []any{
@@ -163,7 +164,7 @@ func printNodes(out *show.Printer, s *admin.Status) {
 			row = append(row, show.Marked(orDash(node.Health), out.Odd))
 		}
 		if scrubs {
-			row = append(row, show.Scrubbed(node.Scrub))
+			row = append(row, statustext.Scrubbed(node.Scrub))
 		}
 		table.Row(row...)
 	}
@@ -197,7 +198,7 @@ func printDisks(out *show.Printer, s *admin.Status) {
 		if dir.TotalBytes > 0 {
 			size, free = show.Bytes(dir.TotalBytes), show.Bytes(dir.FreeBytes)
 		}
-		table.Row(dir.Path, out.DirState(dir.State), dir.Replicas, show.Right(size), show.Right(free))
+		table.Row(dir.Path, statustext.DirState(out, dir.State), dir.Replicas, show.Right(size), show.Right(free))
 	}
 	end(out, table)
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 func TestWitnessesAreShownWhereThereAreSome(t *testing.T) {

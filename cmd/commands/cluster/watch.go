@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // errStoppedWatching says that --within has passed, or that the command was interrupted.

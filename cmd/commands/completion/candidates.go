@@ -12,7 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // lookupTimeout bounds a name lookup in the cluster. It is short because the user is waiting.

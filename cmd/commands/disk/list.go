@@ -13,7 +13,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/adminclient/statustext"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // List is chronik-server disk list.
@@ -152,8 +153,8 @@ func printDirectories(out *show.Printer, all []directory) error {
 	count := func(n *int) show.Cell { return show.Optional(n, strconv.Itoa, "-") }
 	table := out.Table("NODE", "PATH", "STATE", "SHARDS", "REPLICAS", "LOCAL SIZE", "DISK SIZE", "FREE")
 	for _, d := range all {
-		table.Row(d.NodeID, d.Path, out.DirState(d.State), count(d.Shards), count(d.Replicas), size(d.ReplicaBytes),
-			size(d.TotalBytes), size(d.FreeBytes))
+		table.Row(d.NodeID, d.Path, statustext.DirState(out, d.State), count(d.Shards), count(d.Replicas),
+			size(d.ReplicaBytes), size(d.TotalBytes), size(d.FreeBytes))
 	}
 	err := table.End()
 	for _, d := range all {

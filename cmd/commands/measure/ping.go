@@ -12,10 +12,10 @@ import (
 
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/internal/retriable"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Ping is chronik-server ping.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 type listCommand struct{ output }

@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/records"
 	"github.com/chronik-go/chronik/internal/adminclient/schemas"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // subjectFlags select the schemas with which write encodes JSON.

@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/records"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/jq"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // recordLimits bound the jq expressions for one record. They are higher than those of the console, since the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // resolve decides whether the numbers of --from and --to are offsets or times, and refuses a range that lies

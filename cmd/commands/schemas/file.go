@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/schemas"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // fileFlags describe the schema in a file.

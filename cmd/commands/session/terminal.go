@@ -8,7 +8,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // NewPrinter returns a printer for standard output. It uses colours on a terminal unless NO_COLOR is set.

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Get prints settings of the cluster.

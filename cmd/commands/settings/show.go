@@ -14,8 +14,8 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Show prints the settings of a node.

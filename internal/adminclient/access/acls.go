@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/requests"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // find returns the ACLs that match a DescribeACLs filter, sorted.

@@ -3,8 +3,8 @@ package access
 import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/requests"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // holdings are the roles and ACLs that name a user, whether or not the user has a password.

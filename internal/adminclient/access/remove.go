@@ -10,8 +10,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/requests"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // RemoveACLs removes rules. Its arguments are those of Allow, and all but the user may be missing.

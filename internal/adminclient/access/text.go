@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // maxStringBytes is the maximum length of a string in the Kafka protocol. A broker closes the connection if

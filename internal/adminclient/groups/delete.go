@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Delete deletes groups with their committed offsets.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/evidence"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // diagnosis finds the reasons why one group does not advance. It is pure.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/evidence"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // maxDenialAge is how long a denial can explain a group that has members. It exceeds the default session

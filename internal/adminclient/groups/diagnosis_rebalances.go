@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/evidence"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 const (

@@ -3,9 +3,9 @@ package groups
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 	"github.com/chronik-go/chronik/internal/evidence"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // checkTransactions reports whether an open transaction holds back the records or the offsets of a partition.

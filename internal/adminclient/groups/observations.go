@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 	"github.com/chronik-go/chronik/internal/evidence"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // reportTimeout is how long a node has to answer a query.

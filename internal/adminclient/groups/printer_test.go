@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 var piped = show.NewPrinter(io.Discard, false, false)

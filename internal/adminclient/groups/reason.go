@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 	"github.com/chronik-go/chronik/internal/evidence"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Kind classifies a Reason. Its values are part of the JSON output.

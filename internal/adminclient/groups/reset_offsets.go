@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Seek resets the offsets of a group that has no members.

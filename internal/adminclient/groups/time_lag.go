@@ -15,9 +15,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Bounds of looking up how old records are. Each partition costs a request that brings one batch of records.

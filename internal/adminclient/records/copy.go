@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // addPartitionsOf gives a new topic as many partitions as origin, the topic that its records were read from.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // timeLayout has milliseconds, which is what Kafka stores.

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Add registers a schema under a subject. Repeating it changes nothing.

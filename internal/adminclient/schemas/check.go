@@ -14,9 +14,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Check tests whether a schema is compatible with a subject, and changes nothing.

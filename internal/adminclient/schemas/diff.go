@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/schema/formats"
 	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Diff prints the difference between two versions of a subject, or between a version and a proposal.

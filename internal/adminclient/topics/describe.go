@@ -6,8 +6,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Show prints all that is known about topics.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // List prints one line for each topic.

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // maxNameBytes is what Kafka allows the name of a topic to have, in bytes.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Summary holds the figures of a topic. Unknown values are nil, and null in JSON.

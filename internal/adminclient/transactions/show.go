@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // ErrNotFound is wrapped by the error for a transactional id or a producer that does not exist, or that ACLs

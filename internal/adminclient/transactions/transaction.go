@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // The states of a transaction that is open. The first three are Kafka's.

@@ -19,7 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	groupops "github.com/chronik-go/chronik/internal/adminclient/groups"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 

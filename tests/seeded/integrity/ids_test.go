@@ -18,8 +18,8 @@ import (
 	"github.com/chronik-go/chronik/actors/registry/idgaps"
 	groupcommands "github.com/chronik-go/chronik/internal/adminclient/groups"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/adminclient/show"
 	topiccommands "github.com/chronik-go/chronik/internal/adminclient/topics"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 

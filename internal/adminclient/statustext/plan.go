@@ -1,4 +1,4 @@
-package show
+package statustext
 
 import (
 	"cmp"
@@ -11,14 +11,15 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Left describes remaining work, such as "1.5 GiB and about 3m left". The time is unknown unless positive.
 func Left(bytes, seconds int64) string {
 	if seconds <= 0 {
-		return Bytes(bytes) + " left"
+		return show.Bytes(bytes) + " left"
 	}
-	return Bytes(bytes) + " and about " + estimate(seconds) + " left"
+	return show.Bytes(bytes) + " and about " + estimate(seconds) + " left"
 }
 
 // estimate formats a time without the precision that an estimate lacks.
@@ -27,7 +28,7 @@ func estimate(seconds int64) string {
 	if length >= time.Minute {
 		length = length.Round(time.Minute)
 	}
-	return strings.TrimSuffix(Time(length), " 0s")
+	return strings.TrimSuffix(show.Time(length), " 0s")
 }
 
 // NodeState describes what the reconciler does with a node. It is empty for a node that needs nothing.
@@ -75,14 +76,14 @@ func PlanSummary(p *admin.Plan) []string {
 	work := "nothing is being moved"
 	switch {
 	case p.Running+p.Waiting > 0:
-		work = fmt.Sprintf("%s running and %s waiting: %s", Counted(p.Running, "move is", "moves are"),
-			Counted(p.Waiting, "is", "are"), Left(p.BytesLeft, p.SecondsLeft))
+		work = fmt.Sprintf("%s running and %s waiting: %s", show.Counted(p.Running, "move is", "moves are"),
+			show.Counted(p.Waiting, "is", "are"), Left(p.BytesLeft, p.SecondsLeft))
 	case p.Balancing:
 		work = "balancing goes on when the nodes are steady and have reported their sizes"
 	}
 	lines := []string{automatic, work}
 	if p.Held > 0 {
-		lines = append(lines, Counted(p.Held, "move is held: it", "moves are held: they")+
+		lines = append(lines, show.Counted(p.Held, "move is held: it", "moves are held: they")+
 			" would start if automatic moves were on")
 	}
 	return lines
@@ -97,14 +98,14 @@ func PlannedDiskState(disk reconciler.Disk) string {
 }
 
 // DirState returns the cell for the state of a data directory.
-func (p *Printer) DirState(state string) Cell {
+func DirState(p *show.Printer, state string) show.Cell {
 	switch state {
 	case admin.DirOnline:
-		return Marked(state, nil)
+		return show.Marked(state, nil)
 	case admin.DirFull, admin.DirFailed:
-		return Marked(state, p.Bad)
+		return show.Marked(state, p.Bad)
 	}
-	return Marked(state, p.Odd)
+	return show.Marked(state, p.Odd)
 }
 
 // MoveChange says what a move changes, such as "replica from node 1 to node 4".
@@ -130,7 +131,7 @@ func MoveChange(m reconciler.Move) string {
 
 func nodesOnlyIn(these, others []int32) string {
 	isShared := func(id int32) bool { return slices.Contains(others, id) }
-	return IDs(slices.DeleteFunc(slices.Clone(these), isShared), ",")
+	return show.IDs(slices.DeleteFunc(slices.Clone(these), isShared), ",")
 }
 
 var reasons = map[string]string{

@@ -1,10 +1,11 @@
-package show
+package statustext
 
 import (
 	"fmt"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Scrubbed returns the age of a node's last full scrub pass, and the progress of a running one. The status is
@@ -15,7 +16,7 @@ func Scrubbed(status *admin.ScrubStatus) string {
 	}
 	text := "never"
 	if !status.LastPass.IsZero() {
-		text = Time(max(0, time.Since(status.LastPass)).Round(time.Second)) + " ago"
+		text = show.Time(max(0, time.Since(status.LastPass)).Round(time.Second)) + " ago"
 	}
 	if status.Running() {
 		text += fmt.Sprintf(", now at %d%%", status.Percent)
