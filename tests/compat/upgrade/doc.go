@@ -28,6 +28,13 @@
 //	mirrors   a source and its standby, with topics that follow, are paused, have failed, are being promoted,
 //	          are promoted, failed over, sealed, reversed or being imported, and a report of loss
 //
+// From 0.5.0 on, two more have the states of metadata format 12:
+//
+//	recovered   the last of three nodes after recover and two forced removals, with skipped offsets and
+//	            skipped ids of Raft groups
+//	forks       a mirror with cuts, a drill, a consistent failover that has fenced the source, and a topic
+//	            that mirror reverse has truncated
+//
 // In an archive, a variable stands for the paths that nodes store in text files: see relocate_test.go.
 //
 // The tests open each recording with the code of the working tree and compare its report with the recorded

@@ -16,7 +16,8 @@ const dirVariable = "$DIR"
 
 // withPaths matches the text files in which a node stores the paths of its bucket and its disks. The first group is
 // the folder that has the data directory.
-var withPaths = regexp.MustCompile(`^(.*)/data\d[^/]*/(remote-claim|(shards|moves)\.properties(\.copy)?|.*/salvage\.json)$`)
+var withPaths = regexp.MustCompile(
+	`^(.*)/data\d[^/]*/(remote-claim|(shards|moves)\.properties(\.copy)?|.*/salvage\.json|events/.*\.jsonl)$`)
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 

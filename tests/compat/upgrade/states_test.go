@@ -13,7 +13,7 @@ import (
 // starts no node. finishDrain, resumeSchemas and resumeEvents check the states that only a node can show.
 func TestRecordingsHoldTheirStates(t *testing.T) {
 	expectFiles(t, 1, "testdata", fmt.Sprintf("%s-%d-*%s", latestRelease(t), joinedNode, archiveSuffix))
-	for _, kind := range []string{storageKind, mirrorsKind} {
+	for _, kind := range []string{storageKind, mirrorsKind, recoveredKind, forksKind} {
 		expectFiles(t, 2, "testdata", kind, latestRelease(t)+"-*"+archiveSuffix)
 	}
 	eachRecording(t, describedSuffix, func(t *testing.T, r recording) {
