@@ -74,7 +74,7 @@ func TestASilentNodeMayHaveAllThatItsVersionWrites(t *testing.T) {
 	if got := OfCluster(cluster(t, 11, 11, 11), own); got.Oldest != "0.4.0" || got.Unreported != nil {
 		t.Errorf("got %#v, want 0.4.0 whatever node 2 stores", got)
 	}
-	for format, want := range map[int32]Release{12: "0.4.0", 13: "0.5.0"} {
+	for format, want := range map[int32]Release{12: "0.4.0", 13: "0.6.0"} {
 		if got := OfCluster(cluster(t, 8, 12, format), own); got.Oldest != want {
 			t.Errorf("beside a silent node with format %d: got %#v, want %s", format, got, want)
 		}

@@ -23,6 +23,7 @@ var releases = []reader{
 	{"0.3.0", 9, "newer backups with a tiered topic or an open transaction"},
 	{"0.4.0", 11, ""},
 	{"0.5.0", 12, ""},
+	{"0.6.0", 12, ""},
 }
 
 // Parse accepts a known release in the forms 0.3.0, v0.3.0 and 0.3.

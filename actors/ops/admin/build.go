@@ -9,7 +9,7 @@ import (
 const (
 	module = "github.com/chronik-go/chronik"
 	// nextRelease is the version that these sources lead to.
-	nextRelease = "v0.5.0"
+	nextRelease = "v0.6.0"
 )
 
 // Build says from which sources the running binary was built.
