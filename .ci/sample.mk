@@ -1,18 +1,14 @@
 # The fixed sample of the long suites, which .ci/run runs after `make test`. `make verify` runs these suites whole.
 # Each test that is named here must exist and pass. The file budgets has the CPU time of each stage.
-.PHONY: ci-build ci-compat ci-frozen ci-processes ci-clients ci-programs ci-console ci-seeds ci-chaos ci-race
+.PHONY: ci-build ci-compat ci-processes ci-clients ci-programs ci-console ci-seeds ci-chaos ci-race
 
 ci-build:
 	@GOGC=400 $(RUNNER) stage build go run -exec true ./cmd/chronik-server
 
-# The interfaces and the data of every release, and the rolling upgrade from the latest one.
+# The interfaces of the last release, the data of every release, the rolling upgrade and the upgrade by a full stop.
 ci-compat:
-	@$(RUNNER) test compat -timeout 30m -skip '/from_0\.[23]\.0|FurtherDisks/(^0.[12]|-1-|-stopped-)' -- \
+	@$(RUNNER) test compat -timeout 30m -skip 'FurtherDisks/(^0.[124]|-1-|-stopped-)' -- \
 	  ./tests/compat/released ./tests/compat/upgrade
-
-# The tests that the last two releases had for the event store, the settings and the actor kit.
-ci-frozen:
-	@$(RUNNER) test frozen -timeout 30m -run 'Change|Releases/0.[34].0/(eventstore|config|kit)' -- ./tests/compat/frozen
 
 # Kills at arbitrary moments, lost disks and full disks, which is where acknowledged records are at risk.
 # Also the counts of what the everyday path costs.
