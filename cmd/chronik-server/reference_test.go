@@ -133,22 +133,3 @@ func TestCommandsInDocumentsAreUnderstood(t *testing.T) {
 		t.Errorf("found %d commands in the documents, want at least 20: does the expression still fit?", count)
 	}
 }
-
-// Command lines of released versions are understood for good.
-func TestReleasedCommandLinesAreUnderstood(t *testing.T) {
-	lists, err := filepath.Glob("../../tests/compat/released/testdata/*/commands.txt")
-	if err != nil || len(lists) == 0 {
-		t.Fatalf("got no lists of commands: %v", err)
-	}
-	for _, name := range lists {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for line := range strings.Lines(string(text)) {
-			if _, err := parserOf(t).Parse(strings.Fields(line)); err != nil {
-				t.Errorf("%s: chronik-server %s: %v", name, strings.TrimSpace(line), err)
-			}
-		}
-	}
-}

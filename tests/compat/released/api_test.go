@@ -8,9 +8,11 @@ import (
 	"go/token"
 	"go/types"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,51 +22,47 @@ import (
 // apiFile is the API of a release as Go declarations: see flatten.
 const apiFile = "api.txt"
 
-// Code that was written against the supported packages of a release still compiles, and their constants have the
-// same values.
+// Code that keeps to the promise of the last release still compiles, and its constants have the same values.
 func TestTheGoAPIIsCompatible(t *testing.T) {
 	t.Parallel()
-	supported, compiled := loadSupported(t)
-	present := flatten(supported)
-	for release, text := range recorded(t, apiFile, present) {
-		for _, one := range apiBreaks(t, text, present, compiled) {
-			t.Errorf("incompatible with %s/%s: %s", release, apiFile, one)
-		}
+	names := supportedNames(t)
+	compiled := compiledPackages(t, slices.Sorted(maps.Keys(names)))
+	promised, err := newPromise(names, compiled)
+	if err != nil {
+		t.Fatal(err)
+	}
+	present := flatten(promised)
+	for _, one := range apiBreaks(t, recorded(t, apiFile, present), present, compiled) {
+		t.Errorf("incompatible with %s: %s", filepath.Join(recordDir(t), apiFile), one)
 	}
 }
 
-// loadSupported returns the supported packages, and an importer for their dependencies.
-func loadSupported(t *testing.T) (supported []*types.Package, compiled types.Importer) {
-	t.Helper()
-	paths := supportedPackages(t)
-	compiled = compiledPackages(t, paths)
-	for _, path := range paths {
-		loaded, err := compiled.Import(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		supported = append(supported, loaded)
-	}
-	return supported, compiled
-}
+var (
+	// firstColumn finds the names in a table of the manual.
+	firstColumn = regexp.MustCompile("(?m)^\\| `([^`]+)` \\|")
+	quoted      = regexp.MustCompile("`([^`]+)`")
+)
 
-// firstColumn finds the names in a table of the manual.
-var firstColumn = regexp.MustCompile("(?m)^\\| `([^`]+)` \\|")
-
-// supportedPackages returns the import paths that the manual promises to keep. The exports of a package that is
-// dropped from the manual count as removed.
-func supportedPackages(t *testing.T) (paths []string) {
+// supportedNames returns the table of the manual: the names that each supported package promises, by its import
+// path. A package without names promises all of its exports. What is dropped from the table counts as removed.
+func supportedNames(t *testing.T) map[string][]string {
 	t.Helper()
 	manual := string(readFile(t, filepath.Join(*tree, "docs/use/embedding.md")))
-	_, table, found := strings.Cut(manual, "\n| package | for |\n")
+	_, table, found := strings.Cut(manual, "\n| package | for | names |\n| --- | --- | --- |\n")
 	if !found {
-		t.Fatal("docs/use/embedding.md has no table of supported packages with the columns package and for")
+		t.Fatal("docs/use/embedding.md has no table of supported packages with the columns package, for and names")
 	}
 	table, _, _ = strings.Cut(table, "\n\n")
-	for _, row := range firstColumn.FindAllStringSubmatch(table, -1) {
-		paths = append(paths, module+"/"+row[1])
+	names := map[string][]string{}
+	for row := range strings.Lines(table) {
+		cells := strings.Split(row, "|")
+		path := module + "/" + strings.Trim(cells[1], " `")
+		names[path] = nil
+		for _, name := range quoted.FindAllStringSubmatch(cells[3], -1) {
+			names[path] = append(names[path], name[1])
+		}
 	}
-	return paths
+	return names
 }
 
 // compiledPackages returns an importer for packages and their dependencies, which reads what the compiler has left

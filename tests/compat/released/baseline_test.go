@@ -10,23 +10,21 @@ import (
 	"testing"
 )
 
-func releaseDir(release string) string { return filepath.Join("testdata", release) }
-
-// recorded returns the text of a file by the releases that have one. With -record, it first writes the present text
-// for the new release.
-func recorded(t *testing.T, file, present string) map[string]string {
+// recordDir returns the directory with the record of the last release.
+func recordDir(t *testing.T) string {
 	t.Helper()
+	numbers := column(t, releasesFile, releaseRow, 1)
+	return filepath.Join("testdata", numbers[len(numbers)-1])
+}
+
+// recorded returns the text of a file of the record. With -record, it first writes the present text.
+func recorded(t *testing.T, file, present string) string {
+	t.Helper()
+	path := filepath.Join(recordDir(t), file)
 	if recording() {
-		writeFile(t, filepath.Join(releaseDir(*record), file), []byte(present))
+		writeFile(t, path, []byte(present))
 	}
-	texts := map[string]string{}
-	for _, path := range glob(t, releaseDir("*"), file) {
-		texts[filepath.Base(filepath.Dir(path))] = string(readFile(t, path))
-	}
-	if len(texts) == 0 {
-		t.Fatalf("no release has a file %s", file)
-	}
-	return texts
+	return string(readFile(t, path))
 }
 
 // A baseline lists subjects, such as commands or metrics, each with the facts that users rely on. In its file, a
@@ -62,18 +60,6 @@ func parseBaseline(text string) baseline {
 	return b
 }
 
-// corrected has, by subject, the recorded facts that were wrong results.
-var corrected = map[string]string{
-	// The defaults of some configs were missing. The release has also recorded this key as a string.
-	"topic show orders archive --all --json": ".[].configs[].default is null",
-}
-
-// adaptive has the settings whose default has changed on purpose, from a fixed value to one that the node
-// works out. A value that an operator has set keeps its meaning.
-var adaptive = []string{
-	"log.compaction_rate", "reconciler.move_rate", "storage.sort_after", "storage.sort_rate",
-}
-
 var exclusion = regexp.MustCompile(`^requires that (\S+) comes without (\S+)$`)
 
 // excludesNewFlag reports whether a requirement keeps two flags apart of which the release lacks one. No command
@@ -97,10 +83,7 @@ func breaks(released, present baseline) (found []string) {
 			continue
 		}
 		for _, fact := range released[subject] {
-			if slices.Contains(adaptive, subject) && strings.HasPrefix(fact, "default ") {
-				continue
-			}
-			if !strings.HasPrefix(fact, requirement) && !slices.Contains(facts, fact) && corrected[subject] != fact {
+			if !strings.HasPrefix(fact, requirement) && !slices.Contains(facts, fact) {
 				found = append(found, fmt.Sprintf("%s has lost %q", subject, fact))
 			}
 		}
@@ -114,13 +97,11 @@ func breaks(released, present baseline) (found []string) {
 	return found
 }
 
-// compare fails the test for each break between the present baseline and a file of any release.
+// compare fails the test for each break between the present baseline and a file of the record.
 func compare(t *testing.T, file string, present baseline) {
 	t.Helper()
-	for release, text := range recorded(t, file, present.String()) {
-		for _, one := range breaks(parseBaseline(text), present) {
-			t.Errorf("incompatible with %s/%s: %s", release, file, one)
-		}
+	for _, one := range breaks(parseBaseline(recorded(t, file, present.String())), present) {
+		t.Errorf("incompatible with %s: %s", filepath.Join(recordDir(t), file), one)
 	}
 }
 

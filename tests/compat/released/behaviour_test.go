@@ -21,7 +21,7 @@ func TestRunningNodesAreCompatible(t *testing.T) {
 	var scenarios sync.WaitGroup
 	for name, play := range map[string]func(*scenario){
 		"single node": playSingleNode, "cluster": playCluster, "start": playStart, "registry": playRegistry,
-		"disks": playDisks, "mirrors": playMirrors,
+		"disks": playDisks, "mirrors": playMirrors, "dev": playDev, "chaos": playChaos,
 	} {
 		scenarios.Go(func() { t.Run(name, func(t *testing.T) { play(newScenario(t, seen)) }) })
 	}

@@ -30,42 +30,57 @@ func flattenExample(t *testing.T, replacements ...string) (string, types.Importe
 	edit := strings.NewReplacer(replacements...).Replace
 	for path, text := range map[string]string{
 		"other": `package other; type Seq[T any] func(T)`,
-		module + "/broker": `package broker; import "` + module + `/pull"; import "other"
+		module + "/broker": `package broker; import "` + module + `/pull"; import "` + module + `/kit"; import "other"
 			type Record = pull.Record
+			type Header = pull.Header
+			type Change = pull.Change
 			type Level int32
 			const Limit, Ratio = 10, 0.5
 			type Clock interface{ Now() int }
 			type Event interface{ event() }
 			type Ready struct{ hidden int }
 			func (Ready) event() {}
+			type Options struct{ Env *pull.Env; System *kit.System }
+			type Transport interface{ Dial(pull.Env); Close() }
 			func Watch() other.Seq[pull.Change]
 			func Ask[T any](T) {}`,
 		module + "/pull": `package pull
 			type Record struct{ Place; Headers []Header }
 			type Place struct{ Offset int64 }
 			type Header struct{ Key string }
-			func (Header) Size() Size
-			type Size struct{ Bytes int }
+			func (Header) Size() int
 			type Change struct{ Leader int }
+			type Env struct{ Bytes int }
 			func Unexposed()`,
+		module + "/kit": `package kit
+			type Effect int
+			const Drop Effect = 1
+			type System struct{}
+			func (*System) Shutdown()
+			func (*System) Drive()
+			func Unlisted()`,
 	} {
 		example.texts[edit(path)] = edit(text)
 	}
-	supported, err := example.Import(module + "/broker")
+	names := map[string][]string{module + "/broker": nil, module + "/kit": {"Effect", "System.Shutdown"}}
+	promised, err := newPromise(names, example)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return flatten([]*types.Package{supported}), example
+	return flatten(promised), example
 }
 
 func TestChangesOfTheGoAPIAreJudged(t *testing.T) {
 	released, _ := flattenExample(t)
 	for _, change := range []struct{ from, to, want string }{
 		{"Headers []Header", "", "broker.Record.Headers: removed"},
-		{"Bytes int", "", "pull.Size.Bytes: removed"},
-		{"Leader int", "Leader string", "pull.Change.Leader: changed from int to string"},
+		{"Key string", "", "broker.Header.Key: removed"},
+		{"const Drop Effect = 1", "", "kit.Drop: removed"},
+		{"Shutdown()", "Shutdown(int)", "(*kit.System).Shutdown: changed"},
+		{"System *kit.System", "System *pull.Env", "broker.Options.System: removed"},
+		{"Leader int", "Leader string", "broker.Change.Leader: changed from int to string"},
 		{"Place; ", "Place Place; ", "broker.Record.Offset: removed"},
-		{"(Header) Size", "(*Header) Size", "pull.Header.Size: removed"},
+		{"(Header) Size", "(*Header) Size", "broker.Header.Size: removed"},
 		{"10,", "11,", "broker.Limit: value changed from 10 to 11"},
 		{"0.5", "0.25", "broker.Ratio: value changed from 0.5 to 0.25"},
 		{"Level int32", "Level int64", "broker.Level: changed from int32 to int64"},
@@ -75,7 +90,11 @@ func TestChangesOfTheGoAPIAreJudged(t *testing.T) {
 		{"Ask[T any]", "Ask[T comparable]", "broker.AskConstraints: changed"},
 
 		{"pull", "records", ""},
-		{"Change", "LeaderChange", ""},
+		{"Bytes int", "", ""},
+		{"Env *pull.Env;", "", ""},
+		{"Close()", "Close(); Open()", ""},
+		{"func (*System) Drive()", "", ""},
+		{"func Unlisted()", "", ""},
 		{"func Unexposed()", "", ""},
 		{"hidden int", "hidden string; Added int", ""},
 	} {

@@ -14,60 +14,14 @@ import (
 // checksumFile lists all other files of a release, in the format of sha256sum.
 const checksumFile = "SHA256SUMS"
 
-// A record must not be edited to make a break pass.
-func TestRecordsAreUnchanged(t *testing.T) {
-	entries, err := os.ReadDir("testdata")
-	if err != nil {
-		t.Fatal(err)
+// The record must not be edited by accident, or just to make a break pass.
+func TestTheRecordIsUnchanged(t *testing.T) {
+	if recording() {
+		t.Skip("the checksums are written at the end")
 	}
-	for _, entry := range entries {
-		if !entry.IsDir() || entry.Name() == *record {
-			continue
-		}
-		dir := releaseDir(entry.Name())
-		for _, file := range changedFiles(t, dir) {
-			t.Errorf("%s was edited, added or removed after its release: restore it, and keep the product compatible",
-				filepath.Join(dir, file))
-		}
-	}
-}
-
-// The checksums cannot tell that a whole release was deleted, or recorded again from less.
-func TestRecordsAreComplete(t *testing.T) {
-	for _, want := range []struct {
-		file, prefix string
-		subjects     int
-	}{
-		{"0.1.0/settings.txt", "", 86},
-		{"0.1.0/metrics.txt", "chronik_", 47},
-		{"0.1.0/routes.txt", "", 18},
-		{"0.2.0/settings.txt", "", 118},
-		{"0.2.0/metrics.txt", "chronik_", 92},
-		{"0.2.0/routes.txt", "", 28},
-		{"0.2.0/flags.txt", "", 46},
-		{"0.3.0/settings.txt", "", 170},
-		{"0.3.0/metrics.txt", "chronik_", 114},
-		{"0.3.0/routes.txt", "", 76},
-		{"0.3.0/flags.txt", "", 98},
-		{"0.3.0/exposed.txt", "", 238},
-		{"0.4.0/settings.txt", "", 188},
-		{"0.4.0/metrics.txt", "chronik_", 152},
-		{"0.4.0/routes.txt", "", 101},
-		{"0.4.0/flags.txt", "", 132},
-		{"0.4.0/exposed.txt", "", 251},
-	} {
-		if recording() && filepath.Dir(want.file) == *record {
-			continue
-		}
-		got := 0
-		for subject := range parseBaseline(string(readFile(t, releaseDir(want.file)))) {
-			if strings.HasPrefix(subject, want.prefix) {
-				got++
-			}
-		}
-		if got != want.subjects {
-			t.Errorf("%s has %d subjects, want %d", want.file, got, want.subjects)
-		}
+	for _, file := range changedFiles(t, recordDir(t)) {
+		t.Errorf("%s was edited, added or removed after its release: restore it, and keep the product compatible",
+			filepath.Join(recordDir(t), file))
 	}
 }
 

@@ -1,14 +1,13 @@
-// Package released checks that programs written against a released version work with every later one.
-// It has only tests, and nothing imports it.
+// Package released checks that the programs and scripts that follow the manual of the last release still
+// work. It has only tests, and nothing imports it.
 //
-// releases.txt maps the number of each release to its commit. testdata has a directory for each number:
+// releases.txt maps the number of each release to its commit. testdata has the record of the last one:
 //
 //	file               records                                                  taken from
-//	api.txt            the supported packages of docs/use/embedding.md, and every   the compiler; compared with
-//	                   type of this module that they expose                     golang.org/x/exp/apidiff
-//	exposed.txt        the import paths, names and aliases of those types       the compiler
-//	examples           the main packages in examples; they are compiled         the sources
-//	programs           the examples, byte for byte; they are built and run      the sources
+//	api.txt            the names that docs/use/embedding.md promises            the compiler; compared with
+//	                                                                            golang.org/x/exp/apidiff
+//	examples           all Go code of the manual, with its tests; they are run  the sources
+//	programs           the Example functions of packages; they are run          the sources
 //	flags.txt          commands, arguments, flags, short forms and defaults     the command-line parser
 //	settings.txt       settings with their variables, flags and defaults        config.Settings, config show
 //	tables.txt         the keys of [[peers]], [[listeners]] and [[issuers]]     their types
@@ -18,17 +17,16 @@
 //	optional_keys.txt  JSON keys that appear only in some states                struct tags
 //	SHA256SUMS         the checksums of all these files
 //
-// All that a release has recorded must still hold, and there may be more. A new flag may exclude released
-// ones, and baseline_test.go lists the wrong results that were corrected. Only the set of exposed types must
-// not grow, unless exposed_test.go lists the addition. The oldest release, 0.1.0, has only names in most
-// files, and its commands.txt has command lines that the tests of cmd/chronik-server parse.
+// All that is recorded must still hold, and there may be more. A new flag may exclude released ones. The
+// steps of the scenarios are the subjects of routes.txt and outputs.txt, so steps may be added but not edited.
 //
-// When a test fails, change the product: a record never changes. The steps of the scenarios are the subjects
-// of routes.txt and outputs.txt, so steps may be added but not edited.
+// When a test fails, change the product. Only a break from which users gain, and whose upgrade step is in
+// CHANGELOG.md, may take its lines out of the record. The same commit updates SHA256SUMS.
 //
 // # Recording a release
 //
-// In a checkout of the release, add it to releases.txt, run this command and commit the new directory:
+// In a checkout of the release, add it to releases.txt, run this command, commit the new directory and delete
+// the former one:
 //
 //	go test ./tests/compat/released -record NUMBER
 //

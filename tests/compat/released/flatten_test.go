@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// flatten writes the exports of the supported packages, and every type of this module that they expose, as the
-// declarations of one Go package.
+// flatten writes what is promised as the declarations of one Go package. It leaves out each function, variable, field
+// and method that needs a type of this module that is not promised.
 //
 // apidiff follows types only within the package that it compares, and takes a type of another package to be unchanged
 // if its import path is. In one package it compares all exposed types, and it matches the unexported ones by where
@@ -22,34 +22,41 @@ import (
 //
 // The export Record of the supported package broker becomes Broker_Record. A type that no supported package has a name
 // for becomes unexported, such as batch_Header. Types of other modules are imported.
-func flatten(supported []*types.Package) string {
-	return declareAll(supported).source()
-}
-
-// declareAll finds the exposed types, and declares them and the exports.
-func declareAll(supported []*types.Package) *flattener {
-	f := &flattener{names: map[*types.TypeName]string{}, imports: map[string]string{}, taken: map[string]bool{}}
-	var exports []types.Object
-	for _, one := range supported {
-		for _, name := range one.Scope().Names() {
-			if object := one.Scope().Lookup(name); object.Exported() {
-				exports = append(exports, object)
-			}
-		}
-	}
+func flatten(promised *promise) string {
+	f, exports := newFlattener(promised), promised.exports
 	f.nameTypes(exports)
 	for _, object := range exports {
-		f.declareExport(object)
+		if f.covers(object.Type()) {
+			f.declareExport(object)
+		}
 	}
 	for i := 0; i < len(f.exposed); i++ { // A declaration may expose more types.
 		f.declareType(f.exposed[i])
 	}
 	f.declareSeals()
-	return f
+	return f.source()
+}
+
+func newFlattener(promised *promise) *flattener {
+	return &flattener{
+		promised: promised, names: map[*types.TypeName]string{}, imports: map[string]string{}, taken: map[string]bool{},
+	}
+}
+
+// covers reports whether a type can be written with promised types and those of other modules.
+func (f *flattener) covers(of types.Type) bool {
+	scratch := newFlattener(f.promised)
+	scratch.text(of)
+	return !slices.ContainsFunc(scratch.exposed, func(named *types.Named) bool { return !f.promised.hasType(named) })
+}
+
+// coversMember reports whether a field or a method is promised.
+func (f *flattener) coversMember(of *types.Named, member types.Object) bool {
+	return f.promised.hasMember(of, member.Name()) && f.covers(member.Type())
 }
 
 func (f *flattener) source() string {
-	source := "// The exports of the supported packages and all types that they expose. Broker_Record is broker.Record.\n" +
+	source := "// What the supported packages promise. Broker_Record is broker.Record.\n" +
 		"package api\n\nimport (\n"
 	for _, path := range slices.Sorted(maps.Keys(f.imports)) {
 		source += fmt.Sprintf("%s %q\n", f.imports[path], path)
@@ -72,6 +79,7 @@ func unflatten(message string) string {
 }
 
 type flattener struct {
+	promised     *promise
 	names        map[*types.TypeName]string // of the exposed types
 	exposed      []*types.Named             // in the order in which they were found
 	imports      map[string]string          // names by import path
@@ -158,31 +166,38 @@ func (f *flattener) constant(object *types.Const) string {
 	return "= " + value
 }
 
-// declareType declares a type with all its exported methods, including the promoted ones.
+// declareType declares a type with its methods, including the promoted ones. Of a type that programs cannot implement
+// or convert without one that is not promised, only the name remains.
 func (f *flattener) declareType(named *types.Named) {
 	name, parameters := f.names[named.Obj()], f.typeParameters(named.TypeParams())
 	if structure, is := named.Underlying().(*types.Struct); is {
 		f.declareStruct(named, structure, parameters)
-	} else {
+	} else if f.covers(named.Underlying()) {
 		f.declare("type %s%s %s", name, parameters, f.text(named.Underlying()))
+	} else {
+		f.declare("type %s%s struct{ _ [0]func() }", name, parameters)
 	}
 	for method := range types.NewMethodSet(types.NewPointer(named)).Methods() {
-		if method.Obj().Exported() {
+		if method.Obj().Exported() && f.coversMember(named, method.Obj()) {
 			f.declareMethod(named, method.Obj(), f.signature(method.Type().(*types.Signature)))
 		}
 	}
 }
 
-// declareStruct leaves out the unexported fields, except that they can make a struct incomparable. An embedded field
-// keeps its own name, and the fields that it promotes go to one embedded struct.
+// declareStruct leaves out the unexported fields, except that they can make a struct incomparable, as members that
+// are not promised may. An embedded field keeps its own name, and the fields that it promotes go to one
+// embedded struct.
 func (f *flattener) declareStruct(named *types.Named, structure *types.Struct, parameters string) {
 	name := f.names[named.Obj()]
 	var own, promoted []string
 	for _, field := range fieldNames(structure, map[*types.Struct]bool{}) {
 		object, depth, _ := types.LookupFieldOrMethod(named, true, nil, field)
-		if _, selectable := object.(*types.Var); selectable && len(depth) == 1 {
+		if _, selectable := object.(*types.Var); !selectable || !f.coversMember(named, object) {
+			continue
+		}
+		if len(depth) == 1 {
 			own = append(own, field+" "+f.text(object.Type()))
-		} else if selectable {
+		} else {
 			promoted = append(promoted, field+" "+f.text(object.Type()))
 		}
 	}
@@ -190,7 +205,7 @@ func (f *flattener) declareStruct(named *types.Named, structure *types.Struct, p
 		f.declare("type promoted%s%s struct {\n%s\n}", name, parameters, strings.Join(promoted, "\n"))
 		own = append(own, "promoted"+name+typeArguments(named))
 	}
-	if !types.Comparable(structure) {
+	if !types.Comparable(structure) || f.promised.members[named.Obj()] != nil {
 		own = append(own, "_ [0]func()")
 	}
 	f.declare("type %s%s struct {\n%s\n}", name, parameters, strings.Join(own, "\n"))

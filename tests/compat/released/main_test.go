@@ -24,7 +24,7 @@ const (
 )
 
 var (
-	record = flag.String("record", "", "record the sources as the release of this number")
+	record = flag.String("record", "", "record the sources as this release, the last one of releases.txt")
 	tree   = flag.String("tree", workingTree, "with -record: a checkout of the release")
 	server = flag.String("server", "", "with -tree: the chronik-server that was built from that checkout")
 )
@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 		status = m.Run()
 	}
 	if status == 0 && recording() {
-		if err := writeChecksums(releaseDir(*record)); err != nil {
+		if err := writeChecksums(filepath.Join("testdata", *record)); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			status = 1
 		}
@@ -54,8 +54,12 @@ func checkFlags() error {
 	if (*tree != workingTree) != (*server != "") {
 		return fmt.Errorf("-tree %s and -server %q must be of the same release: give both or neither", *tree, *server)
 	}
-	if _, err := os.Stat(filepath.Join(releaseDir(*record), checksumFile)); recording() && err == nil {
-		return fmt.Errorf("release %s is recorded already, and a record never changes", *record)
+	rows, _ := os.ReadFile(releasesFile) // A missing table has no row.
+	if all := releaseRow.FindAllSubmatch(rows, -1); recording() && (all == nil || string(all[len(all)-1][1]) != *record) {
+		return fmt.Errorf("-record %s: first add that release as the last row of %s", *record, releasesFile)
+	}
+	if _, err := os.Stat(filepath.Join("testdata", *record, checksumFile)); recording() && err == nil {
+		return fmt.Errorf("release %s is recorded already", *record)
 	}
 	return nil
 }
@@ -66,18 +70,19 @@ func recording() bool { return *record != "" }
 var oneGoCommand sync.Mutex
 
 // goCommand runs the go command in dir and returns its standard output. It uses the build configuration of
-// node.Build, so that no package is compiled a second time.
+// node.Build, so that no package is compiled a second time. Chaos tests take one seed.
 func goCommand(t *testing.T, dir string, args ...string) []byte {
 	t.Helper()
 	oneGoCommand.Lock()
 	defer oneGoCommand.Unlock()
 	command := exec.CommandContext(t.Context(), "go", args...)
-	command.Dir, command.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath "+os.Getenv("GOFLAGS"))
+	command.Dir, command.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath "+os.Getenv("GOFLAGS"),
+		"CHRONIKTEST_SEEDS=1")
 	var messages bytes.Buffer
 	command.Stderr = &messages
 	output, err := command.Output()
 	if err != nil {
-		t.Fatalf("go %v: %v\n%s", args, err, &messages)
+		t.Fatalf("go %v: %v\n%s%s", args, err, output, &messages)
 	}
 	return output
 }

@@ -32,15 +32,14 @@ func metricsOn(page []byte) baseline {
 }
 
 // awaitedMetrics returns the metrics whose series a scenario has to wait for. The manual lists all that a node
-// registers, which tests/repo/docs ensures. A new release needs them all. A comparison needs only those of the releases,
+// registers, which tests/repo/docs ensures. A new release needs them all. A comparison needs only the recorded ones,
 // and does not wait for a metric that is no longer registered.
 func awaitedMetrics(t *testing.T, scenario string) (names []string) {
 	t.Helper()
-	var released string
-	for _, path := range glob(t, releaseDir("*"), metricsFile) {
-		released += string(readFile(t, path))
+	known := baseline{}
+	if !recording() {
+		known = parseBaseline(string(readFile(t, filepath.Join(recordDir(t), metricsFile))))
 	}
-	known := parseBaseline(released)
 	_, table, _ := strings.Cut(string(readFile(t, filepath.Join(*tree, "docs/reference/metrics.md"))), "<!-- metrics -->")
 	table, _, _ = strings.Cut(table, "<!-- /metrics -->")
 	for _, row := range firstColumn.FindAllStringSubmatch(table, -1) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// examples are the files that a new release freezes, by the directory that they get below programs.
+// examples are the files that a new release records, by the directory that they get below programs.
 var examples = map[string][]string{
 	"broker":      {"actors/broker/example_test.go"},
 	"chroniktest": {"chroniktest/example_test.go", "chroniktest/tb_test.go"},
@@ -40,22 +40,22 @@ func main() {
 }
 `
 
-// The examples of every release compile against the working tree, and print what they printed then.
+// The Example functions of the last release compile against the working tree, and print what they printed then.
 //
 // Each directory of examples is an ordinary package, so that one executable holds them all. Each example gets a
 // process of its own.
-func TestFrozenProgramsRun(t *testing.T) {
+func TestRecordedExamplesRun(t *testing.T) {
 	t.Parallel()
 	if recording() {
-		freezeExamples(t)
+		recordExamples(t)
 	}
 	here := strings.TrimSpace(string(goCommand(t, ".", "list")))
 	var imports, entries string
 	outputs := map[string]string{}
-	for number, dir := range glob(t, releaseDir("*"), "programs", "*") {
+	for number, dir := range glob(t, recordDir(t), "programs", "*") {
 		imports += fmt.Sprintf("import p%d %q\n", number, here+"/"+dir)
 		for _, example := range examplesIn(t, dir) {
-			name := strings.TrimPrefix(dir, "testdata/") + "/Example" + example.Name
+			name := filepath.Base(dir) + "/Example" + example.Name
 			entries += fmt.Sprintf("%q: p%d.Example%s,\n", name, number, example.Name)
 			if example.Output != "" || example.EmptyOutput { // Like go test, this only compiles the others.
 				outputs[name] = example.Output
@@ -73,26 +73,39 @@ func TestFrozenProgramsRun(t *testing.T) {
 	}
 }
 
-// The main packages that a release has in its directory examples compile against the working tree.
-func TestFrozenCommandsCompile(t *testing.T) {
+// snippets has the Go code of the manual that is not in the directory examples, as tests/repo/docs ensures.
+const snippets = "tests/repo/docs/snippets_test.go"
+
+// The programs that the manual of the last release shows compile against the working tree, and pass the tests that
+// they had then. Only the search for the planted mistakes is left out, since it is no program of the manual.
+func TestTheProgramsOfTheManualRun(t *testing.T) {
 	t.Parallel()
-	for _, file := range glob(t, *tree, "examples", "*", "*.go") {
-		if recording() && !strings.HasSuffix(file, "_test.go") {
-			writeFile(t, filepath.Join(releaseDir(*record), strings.TrimPrefix(file, filepath.Clean(*tree))), readFile(t, file))
+	dir := filepath.Join(recordDir(t), "examples")
+	if recording() {
+		for _, file := range glob(t, *tree, "examples", "*", "*.go") {
+			writeFile(t, filepath.Join(dir, filepath.Base(filepath.Dir(file)), filepath.Base(file)), readFile(t, file))
 		}
+		writeFile(t, filepath.Join(dir, "snippets", filepath.Base(snippets)), readFile(t, filepath.Join(*tree, snippets)))
 	}
-	for _, dir := range glob(t, releaseDir("*"), "examples", "*") {
-		goCommand(t, dir, "list", "-export") // This compiles the package, and does not link it.
+	arguments := []string{"test", "-vet=off", "-tags=synctests", "-short", "-v", "-skip=TestChaosFindsEachMistake"}
+	for _, one := range glob(t, dir, "*") {
+		arguments = append(arguments, "./"+one)
+	}
+	output := string(goCommand(t, ".", arguments...))
+	for _, test := range []string{"Example", "TestOrders", "TestOneFaultAfterTheOther", "TestNoOrderIsLost"} {
+		if !strings.Contains(output, "--- PASS: "+test+" ") {
+			t.Errorf("%s has not run:\n%s", test, output)
+		}
 	}
 }
 
-// freezeExamples copies the files byte for byte. Only their names lose the ending of tests.
-func freezeExamples(t *testing.T) {
+// recordExamples copies the files byte for byte. Only their names lose the ending of tests.
+func recordExamples(t *testing.T) {
 	t.Helper()
 	for dir, files := range examples {
 		for _, file := range files {
 			name := strings.TrimSuffix(filepath.Base(file), "_test.go") + ".go"
-			writeFile(t, filepath.Join(releaseDir(*record), "programs", dir, name), readFile(t, filepath.Join(*tree, file)))
+			writeFile(t, filepath.Join(recordDir(t), "programs", dir, name), readFile(t, filepath.Join(*tree, file)))
 		}
 	}
 }

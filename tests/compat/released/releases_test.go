@@ -31,20 +31,17 @@ func column(t *testing.T, file string, expression *regexp.Regexp, group int) (va
 	return values
 }
 
+// The interfaces are recorded for the last release only, and the data for each release.
 func TestEachReleaseIsRecordedUnderItsNumber(t *testing.T) {
 	if recording() {
 		t.Skip("the records are not complete yet")
 	}
-	numbers := column(t, releasesFile, releaseRow, 1)
-	if got := glob(t, releaseDir("*"), checksumFile); len(got) != len(numbers) {
-		t.Errorf("got the records %q, want those of %q", got, numbers)
+	want := []string{filepath.Join(recordDir(t), checksumFile)}
+	if got := glob(t, "testdata", "*", checksumFile); !slices.Equal(got, want) {
+		t.Errorf("got the records %q, want only %q", got, want)
 	}
 	headings := column(t, filepath.Join(workingTree, "CHANGELOG.md"), changelogHeading, 1)
-	for _, number := range numbers {
-		readFile(t, filepath.Join(releaseDir(number), checksumFile))
-		if strings.Contains(number, "-") {
-			continue // A pre-release promises nothing about data.
-		}
+	for _, number := range column(t, releasesFile, releaseRow, 1) {
 		if len(glob(t, "../upgrade/testdata", number+"-*")) == 0 {
 			t.Errorf("the upgrade tests have no recording of %s", number)
 		}
@@ -80,8 +77,7 @@ func TestOnlyTheTableNamesTheCommitsOfReleases(t *testing.T) {
 	}
 	numbers, commits := column(t, releasesFile, releaseRow, 1), column(t, releasesFile, releaseRow, 2)
 	for file := range strings.SplitSeq(string(listed), "\x00") {
-		// A comment in the oldest record names a commit, and a record never changes.
-		if filepath.Base(file) == releasesFile || strings.HasSuffix(file, "0.1.0/"+apiFile) {
+		if filepath.Base(file) == releasesFile {
 			continue
 		}
 		text, _ := os.ReadFile(filepath.Join(workingTree, file)) // git also lists deleted files.

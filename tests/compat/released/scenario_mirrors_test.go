@@ -23,6 +23,9 @@ func playMirrors(s *scenario) {
 	s.call("POST /admin/mirrors/change", `{"name":"east","action":"pause","topics":["orders"]}`)
 	s.run("mirror resume east --json")
 	s.run("mirror status --wait 3m")
+	s.run("mirror failover east --drill --yes --json")
+	s.run("mirror discard east --yes --json")
+	s.run("mirror status --wait 3m")
 	s.run("mirror promote east --yes --json")
 
 	s.target = source

@@ -109,6 +109,8 @@ func playAccess(s *scenario) {
 }
 
 func playTools(s *scenario) {
+	s.call("GET /admin/events?kind=node-started", "", `"kind":"node-started"`)
+	s.run("cluster events --kind node-started --json")
 	s.run("client list --json")
 	connectAs(s, "first")
 	s.run("client kill --client-id first --json")

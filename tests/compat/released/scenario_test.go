@@ -18,8 +18,8 @@ import (
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
-// A scenario uses nodes as an operator does, and notes how they answer. It does not judge the answers: the records of
-// the releases do. Its steps are the subjects of those records, so a step must not change once it is released.
+// A scenario uses nodes as an operator does, and notes how they answer. It does not judge the answers: the record of
+// the last release does. Its steps are the subjects of that record, so a step must not change once it is released.
 type scenario struct {
 	t    *testing.T
 	seen *observations
