@@ -76,7 +76,6 @@ var largeTypes = map[string]string{
 	"actors/console/pages.pageRequest":          "its methods are independent pages, which share no state",
 	"actors/broker/internal/report.Reporter":    "its methods are independent sections of the status",
 	"actors/ops/backup/jobs.restore":            "its methods are the steps of one job, on few fields",
-	"actors/coordinator/groups/consumer.Group":  "its methods are one protocol, on few fields",
 	"actors/coordinator/groups/groupactor.core": "its methods pass the requests of four protocols on, with few fields",
 	"actors/kit.cell":                           "one exists for each actor, and its fields are ordered for the message path",
 	"storage/sorter.sorter":                     "its pass, its sweep and its policy all work on the same list of files",

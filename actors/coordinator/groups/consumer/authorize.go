@@ -37,8 +37,8 @@ func (g *Group) restoreAccess(m *member) {
 		return
 	}
 	m.restored = true
-	m.permitted = filtered(g.regexes[m.regex].Topics, func(name string) bool {
-		return len(g.target[m.id][g.topics[name].ID]) > 0
+	m.permitted = filtered(g.regexes.Get(m.regex).Topics, func(name string) bool {
+		return len(g.Target.Get(m.ID)[g.topics[name].ID]) > 0
 	})
 }
 
@@ -47,7 +47,7 @@ func (g *Group) restoreAccess(m *member) {
 func (g *Group) authorize(topics Topics, all bool, added *member) (changed bool) {
 	var due []*member
 	unchecked := 0
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		switch {
 		case !g.filters(m):
 		case m.access == nil:
@@ -58,12 +58,12 @@ func (g *Group) authorize(topics Topics, all bool, added *member) (changed bool)
 	}
 	firstHeard := false
 	for _, m := range due {
-		permitted := filtered(g.regexes[m.regex].Topics, m.access.MayDescribe)
+		permitted := filtered(g.regexes.Get(m.regex).Topics, m.access.MayDescribe)
 		differs := !same(permitted, m.permitted)
 		if differs || m.stale {
 			next := *m
 			next.regexAccess = regexAccess{access: m.access, permitted: permitted}
-			g.put(&next)
+			g.Put(&next)
 		}
 		if m.restored {
 			firstHeard, differs = true, g.changedSinceRestore(m, permitted, topics)
@@ -96,8 +96,8 @@ func (g *Group) changedSinceRestore(m *member, permitted []string, topics Topics
 
 // hasTarget reports whether an assignment gives each member the partitions of its present target.
 func (g *Group) hasTarget(assignment map[string]records.Partitions) bool {
-	for id := range g.members {
-		if !g.target[id].Equal(assignment[id]) {
+	for id := range g.Members.All() {
+		if !g.Target.Get(id).Equal(assignment[id]) {
 			return false
 		}
 	}

@@ -144,7 +144,7 @@ func TestNewCoordinatorAuthorizesRegexMembersAgain(t *testing.T) {
 	g.call("restore")
 	g.topics.Set("later", 1)
 	g.beat("ann", true)
-	if got := g.shown(g.group.target["bob"]); got != "[b:0,1]" {
+	if got := g.shown(g.group.Target.Get("bob")); got != "[b:0,1]" {
 		t.Errorf("got the target %s for a member whose user is not known yet", got)
 	}
 	g.converge("a:0,1", "b:0,1;later:0")

@@ -24,7 +24,7 @@ const (
 func (g *Group) Join(now time.Time, who client, r *kmsg.JoinGroupRequest, topics Topics,
 ) *kmsg.JoinGroupResponse {
 	from, code := g.admitClassic(r)
-	if code == protocol.None && from.m == nil {
+	if code == protocol.None && from.Member == nil {
 		return classic.JoinRefused(protocol.MemberIDRequired, g.settings.NewID())
 	}
 	if code != protocol.None {
@@ -34,18 +34,18 @@ func (g *Group) Join(now time.Time, who client, r *kmsg.JoinGroupRequest, topics
 	if err != nil {
 		return classic.JoinRefused(protocol.UnknownServerError, r.MemberID)
 	}
-	next := from.m.withJoin(r, who, subscription)
+	next := from.Member.withJoin(r, who, subscription)
 	has := ownedPartitions{owned: ownedByName(subscription.OwnedPartitions, topics), idle: true}
 	m := g.advance(now, from, next, has, topics)
-	g.renewSession(now, m)
-	timers := g.timersOf(m.id)
-	timers.join, timers.rebalance, timers.sync = time.Time{}, time.Time{}, g.SetDeadline(now.Add(m.rebalance))
-	if from.replaces != nil && from.replaces.classic == nil && g.canDowngrade(nil, len(g.members)) {
-		g.downgrade(nil, !next.sameSubscription(from.replaces), topics)
+	g.RenewSession(now, m, g.settings.Session)
+	timers := g.Timers(m.ID)
+	timers.Join, timers.Rebalance, timers.Sync = time.Time{}, time.Time{}, g.SetDeadline(now.Add(m.Rebalance))
+	if from.Replaces != nil && from.Replaces.Classic == nil && g.canDowngrade(nil, g.Size()) {
+		g.downgrade(nil, !next.sameSubscription(from.Replaces), topics)
 	}
 	response := kmsg.NewPtrJoinGroupResponse()
-	kind, chosen := classic.ConsumerType, m.classic.Protocols[0].Name
-	response.MemberID, response.Generation = m.id, m.epoch
+	kind, chosen := classic.ConsumerType, m.Classic.Protocols[0].Name
+	response.MemberID, response.Generation = m.ID, m.Epoch
 	response.ProtocolType, response.Protocol = &kind, &chosen
 	return response
 }
@@ -53,31 +53,27 @@ func (g *Group) Join(now time.Time, who client, r *kmsg.JoinGroupRequest, topics
 // admitClassic returns the member that sends a JoinGroup, which may be new. If it returns neither a member
 // nor an error code, the client must first be given a member id (KIP-394).
 func (g *Group) admitClassic(r *kmsg.JoinGroupRequest) (admitted, protocol.Code) {
-	existing := g.members[r.MemberID]
+	existing := g.Members.Get(r.MemberID)
 	switch {
-	case g.full(r.MemberID, r.InstanceID):
+	case g.CheckRoom(r.MemberID, r.InstanceID, g.settings.MaxSize) != nil:
 		return admitted{}, protocol.GroupMaxSizeReached
 	case !g.supports(r):
 		return admitted{}, protocol.InconsistentGroupProtocol
 	case r.MemberID == "" && r.InstanceID == nil && r.Version >= memberIDRequired:
 		return admitted{}, protocol.None
 	case r.InstanceID == nil && existing != nil:
-		return admitted{m: existing}, protocol.None
+		return admitted{Member: existing}, protocol.None
 	case r.InstanceID == nil:
-		return g.admitNew(r.MemberID), protocol.None
+		return g.withID(g.NewMember(r.MemberID)), protocol.None
 	}
-	static := g.members[g.statics[*r.InstanceID]]
-	switch {
-	case r.MemberID == "" && static == nil:
-		return g.admitNew(""), protocol.None
-	case r.MemberID == "":
-		return g.successor(static, ""), protocol.None
-	case static == nil:
-		return admitted{}, protocol.UnknownMemberID
-	case static.id != r.MemberID:
-		return admitted{}, protocol.FencedInstanceID
+	if r.MemberID != "" {
+		m, err := g.Find(r.MemberID, r.InstanceID)
+		return admitted{Member: m}, protocol.CodeOf(err)
 	}
-	return admitted{m: static}, protocol.None
+	if static := g.Static(*r.InstanceID); static != nil {
+		return g.Successor(static, g.settings.NewID()), protocol.None
+	}
+	return g.NewMember(g.settings.NewID()), protocol.None
 }
 
 // supports reports whether a request offers an assignment protocol that all classic members support.
@@ -86,8 +82,8 @@ func (g *Group) supports(r *kmsg.JoinGroupRequest) bool {
 		return false
 	}
 	return slices.ContainsFunc(r.Protocols, func(p kmsg.JoinGroupRequestProtocol) bool {
-		for _, m := range g.members {
-			if m.classic != nil && !m.supportsProtocol(p.Name) {
+		for _, m := range g.Members.All() {
+			if m.Classic != nil && !m.supportsProtocol(p.Name) {
 				return false
 			}
 		}
@@ -98,18 +94,13 @@ func (g *Group) supports(r *kmsg.JoinGroupRequest) bool {
 // withJoin returns the member as a JoinGroup describes it.
 func (m *member) withJoin(r *kmsg.JoinGroupRequest, who client, s *kmsg.ConsumerMemberMetadata) *member {
 	c := *m
-	c.client, c.names, c.regex = who, ordered(s.Topics), ""
-	if r.InstanceID != nil {
-		c.instance = *r.InstanceID
-	}
-	if s.Rack != nil {
-		c.rack = *s.Rack
-	}
-	c.rebalance = time.Duration(r.RebalanceTimeoutMillis) * time.Millisecond
+	c.ClientID, c.ClientHost, c.names, c.regex = who.ID, who.Host, ordered(s.Topics), ""
+	c.SetOptional(r.InstanceID, s.Rack, -1)
+	c.Rebalance = time.Duration(r.RebalanceTimeoutMillis) * time.Millisecond
 	if r.Version == 0 { // which has no rebalance timeout
-		c.rebalance = time.Duration(r.SessionTimeoutMillis) * time.Millisecond
+		c.Rebalance = time.Duration(r.SessionTimeoutMillis) * time.Millisecond
 	}
-	c.classic = &records.ClassicMember{
+	c.Classic = &records.ClassicMember{
 		SessionMillis: r.SessionTimeoutMillis, Protocols: protocolsOf(r.Protocols),
 	}
 	return &c
@@ -141,29 +132,14 @@ func ownedByName(owned []kmsg.ConsumerMemberMetadataOwnedPartition, topics Topic
 
 // classicMember finds the member that a classic request comes from, in its generation.
 func (g *Group) classicMember(id string, instance *string, generation int32) (*member, protocol.Code) {
-	m, code := g.named(id, instance)
+	m, err := g.Find(id, instance)
 	switch {
-	case code != protocol.None:
-		return nil, code
-	case m.classic == nil:
+	case err != nil:
+		return nil, protocol.CodeOf(err)
+	case m.Classic == nil:
 		return nil, protocol.UnknownMemberID
-	case m.epoch != generation:
+	case m.Epoch != generation:
 		return nil, protocol.IllegalGeneration
-	}
-	return m, protocol.None
-}
-
-// named finds a member by its id and, where it is given, its instance.
-func (g *Group) named(id string, instance *string) (*member, protocol.Code) {
-	m := g.members[id]
-	if instance != nil {
-		m = g.members[g.statics[*instance]]
-		if m != nil && m.id != id {
-			return nil, protocol.FencedInstanceID
-		}
-	}
-	if m == nil {
-		return nil, protocol.UnknownMemberID
 	}
 	return m, protocol.None
 }
@@ -176,9 +152,9 @@ func (g *Group) Sync(now time.Time, r *kmsg.SyncGroupRequest, topics Topics) *km
 	switch {
 	case code != protocol.None:
 	case r.ProtocolType != nil && *r.ProtocolType != classic.ConsumerType,
-		r.Protocol != nil && *r.Protocol != m.classic.Protocols[0].Name:
+		r.Protocol != nil && *r.Protocol != m.Classic.Protocols[0].Name:
 		code = protocol.InconsistentGroupProtocol
-	case g.epoch > m.epoch && m.state != membership.Unrevoked:
+	case g.GroupEpoch > m.Epoch && m.State != membership.Unrevoked:
 		g.expectJoin(now, m)
 		code = protocol.RebalanceInProgress
 	}
@@ -186,17 +162,17 @@ func (g *Group) Sync(now time.Time, r *kmsg.SyncGroupRequest, topics Topics) *km
 		response.ErrorCode = int16(code)
 		return response
 	}
-	g.timersOf(m.id).sync = time.Time{}
-	g.renewSession(now, m)
+	g.Timers(m.ID).Sync = time.Time{}
+	g.RenewSession(now, m, g.settings.Session)
 	response.ProtocolType, response.Protocol = r.ProtocolType, r.Protocol
-	response.MemberAssignment = encodeAssignment(m.assigned, m.classic.Protocols[0].Metadata, topics)
+	response.MemberAssignment = encodeAssignment(m.Assigned, m.Classic.Protocols[0].Metadata, topics)
 	return response
 }
 
 // expectJoin gives a classic member the time of its rebalance timeout to join again.
 func (g *Group) expectJoin(now time.Time, m *member) {
-	if timers := g.timersOf(m.id); timers.join.IsZero() {
-		timers.join = g.SetDeadline(now.Add(m.rebalance))
+	if timers := g.Timers(m.ID); timers.Join.IsZero() {
+		timers.Join = g.SetDeadline(now.Add(m.Rebalance))
 	}
 }
 
@@ -208,9 +184,10 @@ func (g *Group) ClassicHeartbeat(now time.Time, r *kmsg.HeartbeatRequest, topics
 	if code != protocol.None {
 		return code
 	}
-	g.renewSession(now, m)
+	g.RenewSession(now, m, g.settings.Session)
 	g.refresh(now, topics, false, nil)
-	if m.epoch < g.epoch || m.state == membership.Unrevoked || m.state == membership.Unreleased && !g.waits(m) {
+	if m.Epoch < g.GroupEpoch || m.State == membership.Unrevoked ||
+		m.State == membership.Unreleased && !g.waits(m) {
 		g.expectJoin(now, m)
 		return protocol.RebalanceInProgress
 	}
@@ -221,7 +198,7 @@ func (g *Group) ClassicHeartbeat(now time.Time, r *kmsg.HeartbeatRequest, topics
 // of either protocol. A KIP-848 member learns of its removal at its next heartbeat.
 func (g *Group) Leave(r *kmsg.LeaveGroupRequest, topics Topics) *kmsg.LeaveGroupResponse {
 	response := kmsg.NewPtrLeaveGroupResponse()
-	before, classicMembers := len(g.members), g.classicMembers
+	before, classicMembers := g.Size(), g.classicMembers
 	if r.Version < leavesInBatch {
 		response.ErrorCode = int16(g.leaveNamed(r.MemberID, nil))
 	}
@@ -231,10 +208,10 @@ func (g *Group) Leave(r *kmsg.LeaveGroupRequest, topics Topics) *kmsg.LeaveGroup
 		answer.ErrorCode = int16(g.leaveNamed(one.MemberID, one.InstanceID))
 		response.Members = append(response.Members, answer)
 	}
-	left, leftClassic := before-len(g.members), classicMembers-g.classicMembers
+	left, leftClassic := before-g.Size(), classicMembers-g.classicMembers
 	switch {
 	case left == 0:
-	case left > leftClassic && len(g.members) > 0 && g.canDowngrade(nil, len(g.members)):
+	case left > leftClassic && g.Size() > 0 && g.canDowngrade(nil, g.Size()):
 		g.downgrade(nil, true, topics)
 	default:
 		g.afterRemoval(topics)
@@ -244,13 +221,13 @@ func (g *Group) Leave(r *kmsg.LeaveGroupRequest, topics Topics) *kmsg.LeaveGroup
 
 // leaveNamed removes one member. An admin client may identify a static member by its instance id alone.
 func (g *Group) leaveNamed(id string, instance *string) protocol.Code {
-	if instance != nil && id == "" {
-		id = g.statics[*instance]
+	if instance != nil && id == "" && g.Static(*instance) != nil {
+		id = g.Static(*instance).ID
 	}
-	m, code := g.named(id, instance)
-	if code == protocol.None {
-		g.NoteCause(g.epoch, m.identify(), evidence.Left, nil)
-		g.erase(m)
+	m, err := g.Find(id, instance)
+	if err == nil {
+		g.NoteCause(g.GroupEpoch, m.Identify(), evidence.Left, nil)
+		g.Erase(m)
 	}
-	return code
+	return protocol.CodeOf(err)
 }

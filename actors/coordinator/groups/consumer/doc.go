@@ -41,26 +41,23 @@
 // told and has confirmed that it revoked it; and if some partition has no owner then, or may have none, the
 // members join again.
 //
-// # Rollback
-//
-// A call changes the group at once, before its records are committed. Settle then either confirms all changes
-// since the last Settle or rolls them back. Deadlines are not rolled back.
+// Package membership has what the group types share: static members, deadlines, and the rollback after a
+// failed write.
 //
 //	file                  holds
 //	group.go              the group and its indexes
 //	member.go             members, and how a request updates them
 //	heartbeat.go          ConsumerGroupHeartbeat
-//	check.go              validation of requests and member epochs
+//	check.go              validation of requests
 //	target_assignment.go  the group epoch, subscriptions, regular expressions, the target assignment
 //	authorize.go          which matches of its regular expression a member may be assigned
 //	reconcile.go          the next step of a member towards the target
 //	owned_partitions.go   the partitions that a member reports as owned
-//	leave.go              members that leave or are fenced; deadlines
+//	leave.go              members that leave or are fenced
 //	classic_members.go    JoinGroup, SyncGroup, Heartbeat and LeaveGroup of classic members
 //	migrate.go            upgrade from a classic group, and downgrade to one
-//	undo.go               rollback after a failed write
 //	record.go             the group's log records
-//	describe.go           ConsumerGroupDescribe; validation of offset commits and fetches
+//	describe.go           ConsumerGroupDescribe; stale offset commits
 //
 // The rules and codes are those of KIP-848, KIP-1082, KIP-1251 and Kafka 4. Chronik is more lenient in six
 // points. A member that rejoins under its id keeps its partitions. A member that missed the response which

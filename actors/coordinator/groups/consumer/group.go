@@ -72,64 +72,42 @@ type Topics interface {
 
 // Group is one group. Its methods take the present time, which does not go backwards.
 //
-// Invariants: statics, owners, classicMembers, regexMembers and stableByEpoch agree with members; target has
-// an entry for each member that was in the group when it was made; epoch is never below targetEpoch.
+// Invariant: owners, classicMembers and regexMembers agree with the members.
 type Group struct {
-	settings *Settings
-	id       string
+	base
 	state
-	membership.Causes
-	membership.Deadlines
-	membership.Outbox
-	timers     map[string]*timers
-	assignedAt time.Time // when this coordinator last computed a target; zero if it has not
-	undo       *undo     // state that Settle restores on failure; nil if unchanged
-	downgraded *classic.Exported
+	settings   *Settings
+	settled    state                                    // as of the last Settle
+	regexes    membership.Table[string, records.Regex]  // resolved regular expressions
+	owners     membership.Table[topicPartition, string] // member ids
+	assignedAt time.Time                                // of the last target that this coordinator computed
 }
 
-// state is the part of a group that is stored in the log or derived from it. The values of its maps are
-// immutable, except those of owners. Only put, drop, setTarget and setOwner change members, statics, target
-// and owners, because they record the changes for a rollback.
+type (
+	base     = membership.Group[member, *member, records.Partitions, reports]
+	admitted = membership.Admitted[*member]
+)
+
+// state is the rest of what is stored in the log or derived from it. Its values are immutable.
 type state struct {
-	epoch          int32
-	targetEpoch    int32 // -1: there is no target
-	members        map[string]*member
-	statics        map[string]string // instance id → member id
-	target         map[string]records.Partitions
 	topics         map[string]records.Topic // subscribed topics
-	regexes        map[string]records.Regex // resolved regular expressions
-	owners         map[records.TopicID]map[int32]string
-	seen           uint64        // metadata version at which topics was computed
-	classicMembers int           // members of the classic protocol
-	regexMembers   int           // members that subscribe by an expression
-	stableByEpoch  map[int32]int // stable members, by epoch
-	dead           bool
+	seen           uint64                   // metadata version at which topics was computed
+	classicMembers int                      // members of the classic protocol
+	regexMembers   int                      // members that subscribe by an expression
+	downgraded     *classic.Exported
 }
 
-// timers are the deadlines of a member, zero for none, and other state that is not in the log.
-type timers struct {
-	session   time.Time
-	rebalance time.Time // deadline for revoking partitions
-	join      time.Time // deadline for a classic member's JoinGroup
-	sync      time.Time // deadline for a classic member's SyncGroup
-
-	acked      records.Partitions // assigned partitions that the member has reported as owned
-	unreported bool               // the member was loaded from the log and has not reported since
-	assumed    bool               // acked is a guess, until the requested report arrives
-	resend     bool               // the member may have missed its assignment, so responses repeat it
+// topicPartition is one partition.
+type topicPartition struct {
+	topic records.TopicID
+	index int32
 }
 
-// New returns an empty group.
+// New returns an empty group. Its target epoch is -1, which means that there is no target.
 func New(id string, settings *Settings) *Group {
-	return &Group{
-		settings: settings, id: id, Outbox: membership.Outbox{Group: id}, timers: map[string]*timers{},
-		state: state{
-			targetEpoch: -1, members: map[string]*member{}, statics: map[string]string{},
-			target: map[string]records.Partitions{}, topics: map[string]records.Topic{},
-			regexes: map[string]records.Regex{}, owners: map[records.TopicID]map[int32]string{},
-			stableByEpoch: map[int32]int{},
-		},
-	}
+	g := &Group{settings: settings}
+	g.Init(id, &groupType, -1, g.index)
+	return g
 }
 
 // SetSettings replaces the group's settings. Running deadlines are not adjusted.
@@ -138,26 +116,17 @@ func (g *Group) SetSettings(settings *Settings) { g.settings = settings }
 // State returns the state of the group.
 func (g *Group) State() State {
 	switch {
-	case g.dead:
+	case g.Removed:
 		return Dead
-	case len(g.members) == 0:
+	case g.Size() == 0:
 		return Empty
-	case g.epoch > g.targetEpoch:
+	case g.GroupEpoch > g.TargetEpoch:
 		return Assigning
-	case g.stableByEpoch[g.targetEpoch] < len(g.members):
+	case !g.Reconciled():
 		return Reconciling
 	}
 	return Stable
 }
-
-// Epoch returns the epoch of the group, 0 before its first member.
-func (g *Group) Epoch() int32 { return g.epoch }
-
-// Size returns the number of members.
-func (g *Group) Size() int { return len(g.members) }
-
-// Recorded reports whether the group has records in the log, counting uncommitted ones.
-func (g *Group) Recorded() bool { return g.epoch > 0 || len(g.members) > 0 }
 
 // SubscribesTo reports whether a member reads a topic.
 func (g *Group) SubscribesTo(topic string) bool {
@@ -172,63 +141,34 @@ func (g *Group) ConsumedTopics() []string { return slices.Collect(maps.Keys(g.to
 // committed; nil if the group goes on.
 func (g *Group) Downgraded() *classic.Exported { return g.downgraded }
 
-// put stores the new state of a member.
-func (g *Group) put(m *member) {
-	g.saveUndo()
-	g.drop(m.id)
-	g.undo.members.note(g.members, m.id)
-	g.members[m.id] = m
-	if m.instance != "" {
-		g.undo.statics.note(g.statics, m.instance)
-		g.statics[m.instance] = m.id
-	}
-	if m.classic != nil {
-		g.classicMembers++
-	}
-	if m.regex != "" {
-		g.regexMembers++
-	}
-	if m.state == membership.Stable {
-		g.stableByEpoch[m.epoch]++
-	}
-	for _, held := range []records.Partitions{m.assigned, m.revoking} {
-		for topic, list := range held {
-			for _, index := range list {
-				g.setOwner(topic, index, m.id)
-			}
-		}
-	}
+// Settle confirms the changes since the last Settle if their records are committed, and rolls them back
+// otherwise.
+func (g *Group) Settle(committed bool) {
+	g.base.Settle(committed)
+	g.regexes.Settle(committed)
+	g.owners.Settle(committed)
+	membership.SettleValue(&g.state, &g.settled, committed)
 }
 
-// drop removes a member from the group and its indexes, but keeps its target assignment.
-func (g *Group) drop(id string) {
-	m := g.members[id]
-	if m == nil {
-		return
+// index adds a member to the counts and the owners of partitions, or removes it from them.
+func (g *Group) index(m *member, present bool) {
+	change := -1
+	if present {
+		change = 1
 	}
-	g.saveUndo()
-	g.undo.members.note(g.members, id)
-	delete(g.members, id)
-	if g.statics[m.instance] == id {
-		g.undo.statics.note(g.statics, m.instance)
-		delete(g.statics, m.instance)
-	}
-	if m.classic != nil {
-		g.classicMembers--
+	if m.Classic != nil {
+		g.classicMembers += change
 	}
 	if m.regex != "" {
-		g.regexMembers--
+		g.regexMembers += change
 	}
-	if m.state == membership.Stable {
-		if g.stableByEpoch[m.epoch]--; g.stableByEpoch[m.epoch] == 0 {
-			delete(g.stableByEpoch, m.epoch)
-		}
-	}
-	for _, held := range []records.Partitions{m.assigned, m.revoking} {
+	for _, held := range []records.Partitions{m.Assigned, m.Revoking} {
 		for topic, list := range held {
 			for _, index := range list {
-				if g.owners[topic][index] == id {
-					g.setOwner(topic, index, "")
+				if at := (topicPartition{topic, index}); present {
+					g.owners.Set(at, m.ID)
+				} else if g.owners.Get(at) == m.ID {
+					g.owners.Delete(at)
 				}
 			}
 		}
@@ -237,23 +177,8 @@ func (g *Group) drop(id string) {
 
 // free reports whether no member other than id owns a partition or still has to revoke it.
 func (g *Group) free(topic records.TopicID, index int32, id string) bool {
-	owner, owned := g.owners[topic][index]
+	owner, owned := g.owners.Lookup(topicPartition{topic, index})
 	return !owned || owner == id || planted.GiveAwayEarly
-}
-
-// timersOf returns the deadlines of a member.
-func (g *Group) timersOf(id string) *timers {
-	t := g.timers[id]
-	if t == nil {
-		t = &timers{}
-		g.timers[id] = t
-	}
-	return t
-}
-
-// renewSession restarts the session timeout of a member.
-func (g *Group) renewSession(now time.Time, m *member) {
-	g.timersOf(m.id).session = g.SetDeadline(now.Add(m.sessionTime(g.settings)))
 }
 
 // client is the client that sends a request, as the record of a member keeps it.

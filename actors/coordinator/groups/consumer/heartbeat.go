@@ -21,21 +21,22 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ConsumerGroupHeartb
 	if err != nil {
 		return Refused(err)
 	}
-	if g.needsFullReport(r, from.m) {
-		g.renewSession(now, from.m)
+	if g.needsFullReport(r, from.Member) {
+		g.RenewSession(now, from.Member, g.settings.Session)
 		return Refused(protocol.Errorf(protocol.CoordinatorLoadInProgress,
-			"The coordinator does not know yet what member %s has.", from.m.id))
+			"The coordinator does not know yet what member %s has.", from.Member.ID))
 	}
-	m := g.advance(now, from, from.m.withRequest(r, who), g.recordOwned(r, from.m), topics)
-	g.renewSession(now, m)
-	g.watchRevocation(now, from.m, m)
-	g.updateResend(r, from.m, m)
+	m := g.advance(now, from, from.Member.withRequest(r, who), g.recordOwned(r, from.Member), topics)
+	g.RenewSession(now, m, g.settings.Session)
+	awaited := m.State == membership.Unrevoked || len(g.unacknowledged(m, g.Reports(m.ID).acked)) > 0
+	g.WatchRevocation(now, from.Member, m, awaited)
+	g.updateResend(r, from.Member, m)
 	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
-	id := m.id // copied, as the group may change while the response is encoded
-	response.MemberID, response.MemberEpoch = &id, m.epoch
+	id := m.ID // copied, as the group may change while the response is encoded
+	response.MemberID, response.MemberEpoch = &id, m.Epoch
 	response.HeartbeatIntervalMillis = int32(g.interval(now, from).Milliseconds())
-	if isFullRequest(r) || from.missed || g.timersOf(m.id).resend || !m.assigned.Equal(from.m.assigned) {
-		response.Assignment = assignmentOf(m.assigned)
+	if isFullRequest(r) || from.Missed || g.Reports(m.ID).resend || !m.Assigned.Equal(from.Member.Assigned) {
+		response.Assignment = assignmentOf(m.Assigned)
 	}
 	return response
 }
@@ -47,14 +48,14 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ConsumerGroupHeartb
 //  2. The heartbeat times out in the client, which discards the response.
 //  3. KIP-848 expects a full request next, but librdkafka sends only its id and its epoch, which is current.
 //
-// The loss of a response with a new epoch shows in the epoch of the next request; see admitInEpoch.
+// The loss of a response with a new epoch shows in the epoch of the next request; see admit.
 func (g *Group) updateResend(r *kmsg.ConsumerGroupHeartbeatRequest, before, m *member) {
-	timers := g.timersOf(m.id)
+	known := g.Reports(m.ID)
 	switch {
-	case r.MemberEpoch == m.epoch && !m.assigned.Equal(before.assigned):
-		timers.resend = true
-	case r.MemberEpoch == 0, timers.resend && r.Topics != nil && ownedBy(r.Topics).Equal(before.assigned):
-		timers.resend = false
+	case r.MemberEpoch == m.Epoch && !m.Assigned.Equal(before.Assigned):
+		known.resend = true
+	case r.MemberEpoch == 0, known.resend && r.Topics != nil && ownedBy(r.Topics).Equal(before.Assigned):
+		known.resend = false
 	}
 }
 
@@ -65,7 +66,7 @@ const minInterval = time.Second
 // interval returns the heartbeat interval for a response. It is shortened for a new member that waits for the
 // next target assignment.
 func (g *Group) interval(now time.Time, from admitted) time.Duration {
-	if from.isNew && g.epoch > g.targetEpoch {
+	if from.IsNew && g.GroupEpoch > g.TargetEpoch {
 		return min(max(g.assignmentDelay(now)+time.Millisecond, minInterval), g.settings.Heartbeat)
 	}
 	return g.settings.Heartbeat
@@ -105,16 +106,4 @@ func assignmentOf(p records.Partitions) *kmsg.ConsumerGroupHeartbeatResponseAssi
 		assignment.Topics = append(assignment.Topics, one)
 	}
 	return &assignment
-}
-
-// watchRevocation starts or cancels a member's rebalance timeout. The timeout runs while the member has to
-// revoke partitions, or has to acknowledge partitions before they can be revoked.
-func (g *Group) watchRevocation(now time.Time, before, m *member) {
-	timers := g.timersOf(m.id)
-	switch {
-	case m.classic != nil || m.state != membership.Unrevoked && len(g.unacknowledged(m, timers.acked)) == 0:
-		timers.rebalance = time.Time{}
-	case timers.rebalance.IsZero() || !m.sameAssignment(before):
-		timers.rebalance = g.SetDeadline(now.Add(m.rebalance))
-	}
 }

@@ -2,59 +2,35 @@ package consumer
 
 import (
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // leaveByHeartbeat handles a heartbeat by which a member leaves, permanently (epoch -1) or, if it is static,
 // temporarily (epoch -2).
 func (g *Group) leaveByHeartbeat(r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
 ) *kmsg.ConsumerGroupHeartbeatResponse {
-	m := g.members[r.MemberID]
-	if r.InstanceID != nil {
-		m = g.members[g.statics[*r.InstanceID]]
-	}
-	switch {
-	case m == nil:
-		return Refused(membership.Unknown(r.MemberID, g.id))
-	case m.id != r.MemberID:
-		return Refused(membership.FencedInstance(r.MemberID, m.instance, m.id))
-	}
-	if r.MemberEpoch == membership.Absent {
-		g.leaveTemporarily(m)
-	} else {
-		g.NoteCause(g.epoch, m.identify(), evidence.Left, nil)
-		g.fence(m, topics)
+	fence := func(m *member) { g.fence(m, topics) }
+	if err := g.LeaveByHeartbeat(r.MemberID, r.InstanceID, r.MemberEpoch, fence); err != nil {
+		return Refused(err)
 	}
 	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 	response.MemberID, response.MemberEpoch = &r.MemberID, r.MemberEpoch
 	return response
 }
 
-// leaveTemporarily keeps the partitions of a static member for its successor, for one session timeout. Those
-// that it had to revoke are free, since its process has ended.
-func (g *Group) leaveTemporarily(m *member) {
-	gone := *m
-	gone.epoch, gone.revoking = membership.Absent, nil
-	g.put(&gone)
-	g.timersOf(m.id).rebalance = time.Time{}
-	g.Write(records.CurrentKind, m.id, records.CurrentValue(gone.current()))
-}
-
 // fence removes a member from the group. The next heartbeat of another member reassigns its partitions. If
 // all others speak the classic protocol the group becomes a classic one.
 func (g *Group) fence(m *member, topics Topics) {
-	if g.canDowngrade(m, len(g.members)-1) && len(g.members) > 1 {
+	if g.canDowngrade(m, g.Size()-1) && g.Size() > 1 {
 		g.downgrade(m, true, topics)
 		return
 	}
-	g.erase(m)
+	g.Erase(m)
 	g.afterRemoval(topics)
 }
 
@@ -62,62 +38,43 @@ func (g *Group) fence(m *member, topics Topics) {
 // again.
 func (g *Group) afterRemoval(topics Topics) {
 	wanted := map[string]bool{}
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		wanted[m.regex] = true
 	}
 	g.forget(wanted)
-	g.saveUndo()
 	if read := g.subscribed(topics); !maps.Equal(read, g.topics) {
 		g.topics = read
 		g.Write(records.TopicsKind, "", records.TopicsValue(inOrder(read)))
 	}
-	g.epoch++
-	g.Write(records.EpochKind, "", records.EpochValue(g.epoch))
-	if len(g.members) == 0 { // An empty group needs no assignment.
-		g.targetEpoch = g.epoch
-		g.Write(records.TargetEpochKind, "", records.EpochValue(g.epoch))
+	g.GroupEpoch++
+	g.Write(records.EpochKind, "", records.EpochValue(g.GroupEpoch))
+	if g.Size() == 0 { // An empty group needs no assignment.
+		g.TargetEpoch = g.GroupEpoch
+		g.Write(records.TargetEpochKind, "", records.EpochValue(g.GroupEpoch))
 	}
 }
 
 // Tick fences the members with an expired deadline, unless the group is being downgraded.
 func (g *Group) Tick(now time.Time, topics Topics) {
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		m, t := g.members[id], g.timersOf(id)
-		if g.downgraded == nil && t.over(now) {
-			g.NoteCause(g.epoch, m.identify(), membership.Timeout(membership.Passed(now, t.session)), nil)
-			*t = timers{session: g.SetDeadline(now.Add(membership.FenceRetryDelay))}
-			g.fence(m, topics)
+	if g.downgraded != nil {
+		return
+	}
+	for m := range g.Expired(now) {
+		if g.fence(m, topics); g.downgraded != nil {
+			return
 		}
 	}
-}
-
-// over reports whether a deadline of a member has passed.
-func (t *timers) over(now time.Time) bool {
-	return membership.Passed(now, t.session, t.rebalance, t.join, t.sync)
-}
-
-// Next returns the time at which Tick is next due, or zero if there is no deadline. It scans all members.
-func (g *Group) Next() time.Time {
-	var next time.Time
-	for id, t := range g.timers {
-		if g.members[id] == nil {
-			continue // it has left, but that is not written yet
-		}
-		next = membership.First(next, t.session, t.rebalance, t.join, t.sync)
-	}
-	return next
 }
 
 // Remove writes the tombstones that delete an empty group.
 func (g *Group) Remove() {
-	g.saveUndo()
 	g.tombstones()
-	g.dead = true
+	g.Removed = true
 }
 
 // tombstones removes all records of the group.
 func (g *Group) tombstones() {
-	ids := slices.Sorted(maps.Keys(g.members))
+	ids := g.MemberIDs()
 	for _, kind := range []records.Kind{records.CurrentKind, records.TargetKind} {
 		for _, id := range ids {
 			g.Write(kind, id, nil)
@@ -127,7 +84,7 @@ func (g *Group) tombstones() {
 	for _, id := range ids {
 		g.Write(records.MemberKind, id, nil)
 	}
-	for _, expression := range slices.Sorted(maps.Keys(g.regexes)) {
+	for _, expression := range membership.SortedKeys(&g.regexes) {
 		g.Write(records.RegexKind, expression, nil)
 	}
 	g.Write(records.TopicsKind, "", nil)

@@ -2,62 +2,28 @@ package consumer
 
 import (
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // member is one member of a group. It is immutable; a change makes another one.
 type member struct {
-	id        string
-	instance  string // group instance id; empty for a dynamic member
-	rack      string
-	client    client
-	names     []string // subscribed topic names, sorted
-	regex     string   // subscribed regular expression, if any
-	assignor  string   // requested server-side assignor; empty: any
-	rebalance time.Duration
-	classic   *records.ClassicMember // nil for a member that uses the KIP-848 protocol
+	membership.Member[records.Partitions]
+	names    []string // subscribed topic names, sorted
+	regex    string   // subscribed regular expression, if any
+	assignor string   // requested server-side assignor; empty: any
 	regexAccess
-
-	epoch    int32
-	previous int32 // previous epoch, which the member still uses if a response was lost
-	state    membership.State
-	assigned records.Partitions
-	revoking records.Partitions // partitions pending revocation
-	since    map[records.TopicID]map[int32]int32
-}
-
-// sessionTime returns the member's session timeout.
-func (m *member) sessionTime(s *Settings) time.Duration {
-	if m.classic != nil {
-		return time.Duration(m.classic.SessionMillis) * time.Millisecond
-	}
-	return s.Session
-}
-
-// reconciledTo reports whether the member has its part of the target of an epoch.
-func (m *member) reconciledTo(epoch int32) bool {
-	return m.state == membership.Stable && m.epoch == epoch
+	since map[records.TopicID]map[int32]int32 // see sinceOf
 }
 
 // withRequest returns the member as a heartbeat describes it. Fields that the request leaves out stay.
 func (m *member) withRequest(r *kmsg.ConsumerGroupHeartbeatRequest, who client) *member {
 	c := *m
-	c.client, c.classic = client{ID: who.ID, Host: who.Host}, nil
-	if r.InstanceID != nil {
-		c.instance = *r.InstanceID
-	}
-	if r.RackID != nil {
-		c.rack = *r.RackID
-	}
-	if r.RebalanceTimeoutMillis >= 0 {
-		c.rebalance = time.Duration(r.RebalanceTimeoutMillis) * time.Millisecond
-	}
+	c.ClientID, c.ClientHost, c.Classic = who.ID, who.Host, nil
+	c.SetOptional(r.InstanceID, r.RackID, r.RebalanceTimeoutMillis)
 	if r.ServerAssignor != nil {
 		c.assignor = *r.ServerAssignor
 	}
@@ -81,9 +47,8 @@ func ordered(names []string) []string {
 
 // sameMetadata reports whether m and other have the same metadata record.
 func (m *member) sameMetadata(other *member) bool {
-	return m.id == other.id && m.instance == other.instance && m.rack == other.rack &&
-		m.client == other.client && m.assignor == other.assignor && m.rebalance == other.rebalance &&
-		m.sameSubscription(other) && sameProtocols(m.classic, other.classic)
+	return m.SameIdentity(&other.Member) && m.assignor == other.assignor &&
+		m.sameSubscription(other) && sameProtocols(m.Classic, other.Classic)
 }
 
 // sameSubscription reports whether m and other have the same subscription.
@@ -102,20 +67,11 @@ func sameProtocol(a, b records.ClassicProtocol) bool {
 	return a.Name == b.Name && slices.Equal(a.Metadata, b.Metadata)
 }
 
-// sameAssignment reports whether m and other have the same epochs, state and current assignment.
-func (m *member) sameAssignment(other *member) bool {
-	return m.epoch == other.epoch && m.previous == other.previous && m.state == other.state &&
-		m.assigned.Equal(other.assigned) && m.revoking.Equal(other.revoking)
-}
-
 // withAssignment returns a copy of the member with the given epoch, state and assignment.
 func (m *member) withAssignment(epoch int32, state membership.State, assigned, revoking records.Partitions,
 ) *member {
 	c := *m
-	if c.epoch != epoch {
-		c.previous, c.epoch = c.epoch, epoch
-	}
-	c.state, c.assigned, c.revoking = state, assigned, revoking
+	c.SetAssignment(epoch, state, assigned, revoking)
 	c.since = sinceOf(m, assigned.Plus(revoking), epoch)
 	return &c
 }
@@ -138,11 +94,7 @@ func sinceOf(before *member, held records.Partitions, epoch int32) map[records.T
 
 // supportsProtocol reports whether m is a classic member that supports an assignment protocol.
 func (m *member) supportsProtocol(name string) bool {
-	return m.classic != nil && slices.ContainsFunc(m.classic.Protocols, func(p records.ClassicProtocol) bool {
+	return m.Classic != nil && slices.ContainsFunc(m.Classic.Protocols, func(p records.ClassicProtocol) bool {
 		return p.Name == name
 	})
-}
-
-func (m *member) identify() evidence.Member {
-	return membership.Identify(m.id, m.instance, m.client.ID, m.client.Host)
 }

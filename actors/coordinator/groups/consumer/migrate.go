@@ -3,13 +3,13 @@ package consumer
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 )
 
@@ -23,33 +23,32 @@ import (
 func Upgrade(id string, from classic.Exported, settings *Settings, now time.Time, topics Topics,
 ) (*Group, error) {
 	g := New(id, settings)
-	g.saveUndo()
-	g.epoch, g.targetEpoch = from.Generation, from.Generation
+	g.GroupEpoch, g.TargetEpoch = from.Generation, from.Generation
 	reports := make([]ownedReport, 0, len(from.Members))
 	for i := range from.Members {
 		m, has, err := upgraded(&from.Members[i], from.Generation, topics)
 		if err != nil {
 			return nil, fmt.Errorf("member %q: %w", from.Members[i].ID, err)
 		}
-		g.put(m)
-		g.renewSession(now, m)
+		g.Put(m)
+		g.RenewSession(now, m, g.settings.Session)
 		reports = append(reports, has)
 	}
 	g.keepOwned(reports)
-	for _, m := range g.members {
-		g.setTarget(m.id, m.assigned, true)
+	for _, m := range g.Members.All() {
+		g.Target.Set(m.ID, m.Assigned)
 	}
-	ids := slices.Sorted(maps.Keys(g.members))
+	ids := g.MemberIDs()
 	for _, name := range ids {
-		g.Write(records.MemberKind, name, records.MemberValue(g.members[name].record()))
+		g.Write(records.MemberKind, name, g.Members.Get(name).record())
 	}
-	g.Write(records.EpochKind, "", records.EpochValue(g.epoch))
+	g.Write(records.EpochKind, "", records.EpochValue(g.GroupEpoch))
 	for _, name := range ids {
-		g.Write(records.TargetKind, name, records.TargetValue(g.target[name]))
+		g.Write(records.TargetKind, name, records.TargetValue(g.Target.Get(name)))
 	}
-	g.Write(records.TargetEpochKind, "", records.EpochValue(g.targetEpoch))
+	g.Write(records.TargetEpochKind, "", records.EpochValue(g.TargetEpoch))
 	for _, name := range ids {
-		g.Write(records.CurrentKind, name, records.CurrentValue(g.members[name].current()))
+		g.Write(records.CurrentKind, name, g.Members.Get(name).current())
 	}
 	return g, nil
 }
@@ -67,12 +66,12 @@ type ownedReport struct {
 func (g *Group) keepOwned(reports []ownedReport) {
 	slices.SortStableFunc(reports, func(a, b ownedReport) int { return cmp.Compare(b.generation, a.generation) })
 	for _, one := range reports {
-		m := g.members[one.member]
-		more := one.owned.Minus(m.assigned).Keep(func(topic records.TopicID, index int32) bool {
-			return g.free(topic, index, m.id)
+		m := g.Members.Get(one.member)
+		more := one.owned.Minus(m.Assigned).Keep(func(topic records.TopicID, index int32) bool {
+			return g.free(topic, index, m.ID)
 		})
 		if len(more) > 0 {
-			g.put(m.withAssignment(m.epoch, m.state, m.assigned.Plus(more), nil))
+			g.Put(m.withAssignment(m.Epoch, m.State, m.Assigned.Plus(more), nil))
 		}
 	}
 }
@@ -88,11 +87,14 @@ func upgraded(from *classic.ExportedMember, generation int32, topics Topics) (*m
 	}
 	has := ownedReport{from.ID, subscription.Generation, ownedByName(subscription.OwnedPartitions, topics)}
 	m := &member{
-		id: from.ID, instance: records.OrEmpty(from.Instance), rack: records.OrEmpty(subscription.Rack),
-		client: from.Client, names: ordered(subscription.Topics), rebalance: from.Rebalance,
-		epoch: generation, previous: generation, assigned: assigned,
-		classic: &records.ClassicMember{
-			SessionMillis: int32(from.Session.Milliseconds()), Protocols: protocolsOf(from.Protocols),
+		names: ordered(subscription.Topics),
+		Member: membership.Member[records.Partitions]{
+			ID: from.ID, Instance: records.OrEmpty(from.Instance), Rack: records.OrEmpty(subscription.Rack),
+			ClientID: from.Client.ID, ClientHost: from.Client.Host, Rebalance: from.Rebalance,
+			Epoch: generation, Previous: generation, Assigned: assigned,
+			Classic: &records.ClassicMember{
+				SessionMillis: int32(from.Session.Milliseconds()), Protocols: protocolsOf(from.Protocols),
+			},
 		},
 	}
 	m.since = sinceOf(m, assigned, generation)
@@ -102,9 +104,9 @@ func upgraded(from *classic.ExportedMember, generation int32, topics Topics) (*m
 // canDowngrade reports whether the group should become a classic group of size members once the member
 // leaving, which may be nil, is gone.
 func (g *Group) canDowngrade(leaving *member, size int) bool {
-	left := len(g.members)
+	left := g.Size()
 	if leaving != nil {
-		if leaving.classic != nil {
+		if leaving.Classic != nil {
 			return false
 		}
 		left--
@@ -117,11 +119,10 @@ func (g *Group) canDowngrade(leaving *member, size int) bool {
 // assignment at once, whoever else has it. A rebalance follows, unless a static member was merely replaced by
 // a joining one and every partition has an owner.
 func (g *Group) downgrade(leaving *member, rebalance bool, topics Topics) {
-	g.saveUndo()
-	follows := &classic.Exported{Generation: g.epoch, Rebalance: rebalance || !g.covered()}
+	follows := &classic.Exported{Generation: g.GroupEpoch, Rebalance: rebalance || !g.covered()}
 	follows.Uneven = !follows.Rebalance && g.State() != Stable
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		if m := g.members[id]; m != leaving {
+	for _, id := range g.MemberIDs() {
+		if m := g.Members.Get(id); m != leaving {
 			follows.Members = append(follows.Members, g.exported(m, topics))
 		}
 	}
@@ -131,10 +132,10 @@ func (g *Group) downgrade(leaving *member, rebalance bool, topics Topics) {
 
 // covered reports whether every partition of the target assignment has an owner.
 func (g *Group) covered() bool {
-	for id := range g.members {
-		for topic, list := range g.target[id] {
+	for id := range g.Members.All() {
+		for topic, list := range g.Target.Get(id) {
 			for _, index := range list {
-				if _, owned := g.owners[topic][index]; !owned {
+				if _, owned := g.owners.Lookup(topicPartition{topic, index}); !owned {
 					return false
 				}
 			}
@@ -145,11 +146,12 @@ func (g *Group) covered() bool {
 
 func (g *Group) exported(m *member, topics Topics) classic.ExportedMember {
 	one := classic.ExportedMember{
-		ID: m.id, Instance: records.Maybe(m.instance), Client: m.client, Rebalance: m.rebalance,
-		Session:    time.Duration(m.classic.SessionMillis) * time.Millisecond,
-		Assignment: encodeAssignment(m.assigned.Plus(m.revoking), m.classic.Protocols[0].Metadata, topics),
+		ID: m.ID, Instance: records.Maybe(m.Instance), Rebalance: m.Rebalance,
+		Client:     client{ID: m.ClientID, Host: m.ClientHost},
+		Session:    time.Duration(m.Classic.SessionMillis) * time.Millisecond,
+		Assignment: encodeAssignment(m.Assigned.Plus(m.Revoking), m.Classic.Protocols[0].Metadata, topics),
 	}
-	for _, p := range m.classic.Protocols {
+	for _, p := range m.Classic.Protocols {
 		offer := kmsg.NewJoinGroupRequestProtocol()
 		offer.Name, offer.Metadata = p.Name, p.Metadata
 		one.Protocols = append(one.Protocols, offer)

@@ -59,10 +59,10 @@ func (w *world) commit() bool {
 	}
 	w.log.Append(written)
 	w.group.Settle(true)
-	if w.group.epoch < w.epoch {
-		w.t.Fatalf("got epoch %d of the group after %d", w.group.epoch, w.epoch)
+	if w.group.Epoch() < w.epoch {
+		w.t.Fatalf("got epoch %d of the group after %d", w.group.Epoch(), w.epoch)
 	}
-	w.epoch = w.group.epoch
+	w.epoch = w.group.Epoch()
 	return !w.chance(15)
 }
 
@@ -331,11 +331,11 @@ func (w *world) settleDown() {
 		}
 		w.checkBalance(name, topic.ID)
 	}
-	before := maps.Clone(w.group.target)
+	before := maps.Collect(w.group.Target.All())
 	for range 50 {
 		w.step()
 	}
-	if !maps.EqualFunc(before, w.group.target, records.Partitions.Equal) {
+	if !maps.EqualFunc(before, maps.Collect(w.group.Target.All()), records.Partitions.Equal) {
 		w.t.Fatal("got another target without a cause")
 	}
 }

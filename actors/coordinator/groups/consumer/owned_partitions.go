@@ -28,6 +28,14 @@ type ownedPartitions struct {
 	acked records.Partitions // assigned partitions that it has reported, now or earlier
 }
 
+// reports is what the coordinator remembers of a member's heartbeats. It is not in the log.
+type reports struct {
+	acked      records.Partitions // assigned partitions that the member has reported as owned
+	unreported bool               // the member was loaded from the log and has not reported since
+	assumed    bool               // acked is a guess, until the requested report arrives
+	resend     bool               // the member may have missed its assignment, so responses repeat it
+}
+
 // mayOwnAny reports whether the member may still own one of the given partitions.
 func (s ownedPartitions) mayOwnAny(some records.Partitions) bool {
 	return s.owned == nil && len(some) > 0 || s.owned.And(some).Len() > 0
@@ -35,34 +43,34 @@ func (s ownedPartitions) mayOwnAny(some records.Partitions) bool {
 
 // recordOwned returns the partitions that a member reports in a heartbeat, and remembers them.
 func (g *Group) recordOwned(r *kmsg.ConsumerGroupHeartbeatRequest, m *member) ownedPartitions {
-	timers, owned := g.timersOf(m.id), ownedBy(r.Topics)
+	known, owned := g.Reports(m.ID), ownedBy(r.Topics)
 	switch {
 	case r.MemberEpoch == 0:
-		timers.acked = nil
-	case owned != nil && timers.assumed:
-		timers.acked = owned
+		known.acked = nil
+	case owned != nil && known.assumed:
+		known.acked = owned
 	case owned != nil:
-		timers.acked = timers.acked.Plus(owned)
+		known.acked = known.acked.Plus(owned)
 	}
 	if r.MemberEpoch == 0 || owned != nil {
-		timers.unreported, timers.assumed = false, false
+		known.unreported, known.assumed = false, false
 	}
 	// This heartbeat may complete a revocation and assign the same partition again. The member then has to
 	// report that partition again, so partitions pending revocation are forgotten here.
-	timers.acked = timers.acked.And(m.assigned)
-	return ownedPartitions{owned: owned, idle: r.MemberEpoch == 0, acked: timers.acked}
+	known.acked = known.acked.And(m.Assigned)
+	return ownedPartitions{owned: owned, idle: r.MemberEpoch == 0, acked: known.acked}
 }
 
 // needsFullReport reports whether a member must send its owned partitions before any can be revoked. A member
 // is asked only once. If it still omits them, it is assumed to own its whole assignment.
 func (g *Group) needsFullReport(r *kmsg.ConsumerGroupHeartbeatRequest, m *member) bool {
-	timers := g.timersOf(m.id)
-	if !timers.unreported || r.MemberEpoch == 0 || r.Topics != nil ||
-		len(g.unacknowledged(m, timers.acked)) == 0 {
+	known := g.Reports(m.ID)
+	if !known.unreported || r.MemberEpoch == 0 || r.Topics != nil ||
+		len(g.unacknowledged(m, known.acked)) == 0 {
 		return false
 	}
-	timers.unreported, timers.assumed = false, true
-	timers.acked = m.assigned
+	known.unreported, known.assumed = false, true
+	known.acked = m.Assigned
 	return true
 }
 
@@ -70,7 +78,7 @@ func (g *Group) needsFullReport(r *kmsg.ConsumerGroupHeartbeatRequest, m *member
 // deleted topics, and of topics that its regular expression may not match, are ignored: the member may never
 // have found them.
 func (g *Group) unacknowledged(m *member, acked records.Partitions) records.Partitions {
-	missing := m.assigned.Minus(g.target[m.id]).Minus(acked)
+	missing := m.Assigned.Minus(g.Target.Get(m.ID)).Minus(acked)
 	return missing.Keep(func(topic records.TopicID, _ int32) bool {
 		name, read := g.topicName(topic)
 		return read && !g.forbids(m, name)

@@ -3,20 +3,19 @@ package consumer
 import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // reconcile moves a member one step towards its target assignment.
 func (g *Group) reconcile(m *member, has ownedPartitions) *member {
 	switch {
-	case m.reconciledTo(g.targetEpoch):
+	case m.ReconciledTo(g.TargetEpoch):
 		return m
-	case m.state == membership.Unrevoked && has.mayOwnAny(m.revoking):
+	case m.State == membership.Unrevoked && has.mayOwnAny(m.Revoking):
 		return m // The revocation is not complete.
-	case m.state == membership.Unrevoked:
-		return g.step(m, m.epoch+1, has)
+	case m.State == membership.Unrevoked:
+		return g.step(m, m.Epoch+1, has)
 	}
-	return g.step(m, m.epoch, has)
+	return g.step(m, m.Epoch, has)
 }
 
 // step compares a member's assignment with its target. The member first revokes the partitions that it loses,
@@ -29,8 +28,8 @@ func (g *Group) reconcile(m *member, has ownedPartitions) *member {
 // If the member has not yet acknowledged a partition that it loses, nothing changes until it reports that
 // partition as owned.
 func (g *Group) step(m *member, epoch int32, has ownedPartitions) *member {
-	target := g.target[m.id]
-	kept, revoking := m.assigned.And(target), m.assigned.Minus(target)
+	target := g.Target.Get(m.ID)
+	kept, revoking := m.Assigned.And(target), m.Assigned.Minus(target)
 	if has.idle {
 		revoking = revoking.And(has.owned)
 	} else {
@@ -43,39 +42,29 @@ func (g *Group) step(m *member, epoch int32, has ownedPartitions) *member {
 		return m.withAssignment(epoch, membership.Unrevoked, kept, revoking)
 	}
 	missing := target.Minus(kept)
-	free := missing.Keep(func(topic records.TopicID, index int32) bool { return g.free(topic, index, m.id) })
+	free := missing.Keep(func(topic records.TopicID, index int32) bool { return g.free(topic, index, m.ID) })
 	state := membership.Stable
 	if free.Len() < missing.Len() {
 		state = membership.Unreleased
 	}
-	return m.withAssignment(g.targetEpoch, state, kept.Plus(free), nil)
+	return m.withAssignment(g.TargetEpoch, state, kept.Plus(free), nil)
 }
 
 // withoutRevocation returns the member with no pending revocation.
 func (m *member) withoutRevocation() *member {
-	if m.state != membership.Unrevoked {
+	if m.State != membership.Unrevoked {
 		return m
 	}
-	return m.withAssignment(m.epoch, membership.Stable, m.assigned, nil)
+	return m.withAssignment(m.Epoch, membership.Stable, m.Assigned, nil)
 }
 
 // waits reports whether another member still owns a partition that m waits for.
 func (g *Group) waits(m *member) bool {
-	if m.state != membership.Unreleased {
+	if m.State != membership.Unreleased {
 		return false
 	}
-	missing := g.target[m.id].Minus(m.assigned)
+	missing := g.Target.Get(m.ID).Minus(m.Assigned)
 	return missing.Keep(func(topic records.TopicID, index int32) bool {
-		return !g.free(topic, index, m.id)
+		return !g.free(topic, index, m.ID)
 	}).Len() > 0
-}
-
-// Awaited returns the members that have yet to revoke partitions.
-func (g *Group) Awaited() (awaited []evidence.Member) {
-	for _, m := range g.members {
-		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
-			awaited = append(awaited, m.identify())
-		}
-	}
-	return awaited
 }

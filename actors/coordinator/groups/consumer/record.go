@@ -1,28 +1,34 @@
 package consumer
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 )
 
+var groupType = membership.Type[*member, records.Partitions]{
+	Name: "consumer", TargetValue: records.TargetValue, ReadTarget: records.ReadTarget,
+	MemberKind: records.MemberKind, CurrentKind: records.CurrentKind, TargetKind: records.TargetKind,
+	MemberValue: (*member).record, ReadMember: (*member).restoreRecord,
+	CurrentValue: (*member).current, ReadCurrent: (*member).restoreCurrent,
+}
+
 // record is the metadata of a member as the log keeps it.
-func (m *member) record() *records.Member {
-	return &records.Member{
-		InstanceID: records.Maybe(m.instance), RackID: records.Maybe(m.rack),
-		ClientID: m.client.ID, ClientHost: m.client.Host,
-		Names: m.names, Regex: records.Maybe(m.regex), RebalanceMillis: int32(m.rebalance.Milliseconds()),
-		Assignor: records.Maybe(m.assignor), Classic: m.classic,
-	}
+func (m *member) record() []byte {
+	return records.MemberValue(&records.Member{
+		InstanceID: records.Maybe(m.Instance), RackID: records.Maybe(m.Rack),
+		ClientID: m.ClientID, ClientHost: m.ClientHost,
+		Names: m.names, Regex: records.Maybe(m.regex), RebalanceMillis: int32(m.Rebalance.Milliseconds()),
+		Assignor: records.Maybe(m.assignor), Classic: m.Classic,
+	})
 }
 
 // current is the current assignment of a member as the log keeps it.
-func (m *member) current() *records.Current {
-	return &records.Current{
-		Epoch: m.epoch, Previous: m.previous, State: int8(m.state), Assigned: m.assigned, Revoking: m.revoking,
-	}
+func (m *member) current() []byte {
+	return records.CurrentValue(&records.Current{
+		Epoch: m.Epoch, Previous: m.Previous, State: int8(m.State), Assigned: m.Assigned, Revoking: m.Revoking,
+	})
 }
 
 // Restore returns the group from the newest values of its keys. Its members have a whole session from now on
@@ -30,46 +36,36 @@ func (m *member) current() *records.Current {
 func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Settings, now time.Time,
 ) (*Group, error) {
 	g := New(id, settings)
-	members := map[string]*member{}
-	for key, value := range values {
-		err := g.restore(key, value)
-		if key.Kind == records.MemberKind {
-			// A member is restored only if it has a metadata record.
-			current := records.EpochGroupKey{Kind: records.CurrentKind, Group: key.Group, Name: key.Name}
-			members[key.Name], err = restoreMember(key.Name, value, values[current])
-		}
-		if err != nil {
-			return New(id, settings), fmt.Errorf("record %d of group %q: %w", key.Kind, id, err)
-		}
+	if err := g.Load(values, g.restore); err != nil {
+		return New(id, settings), err
 	}
-	for name, m := range members {
+	for name, m := range g.Members.All() {
 		g.restoreAccess(m)
-		g.put(m)
-		g.renewSession(now, m)
-		timers := g.timersOf(name)
-		timers.unreported, timers.resend = true, true
+		g.RenewSession(now, m, g.settings.Session)
+		*g.Reports(name) = reports{unreported: true, resend: true}
 		// A static member that is temporarily away has nothing to revoke, though its state may say so.
-		if len(m.revoking) > 0 && m.classic == nil {
-			g.timersOf(name).rebalance = g.SetDeadline(now.Add(m.rebalance))
+		if len(m.Revoking) > 0 && m.Classic == nil {
+			g.Timers(name).Rebalance = g.SetDeadline(now.Add(m.Rebalance))
 		}
 	}
-	g.undo = nil
+	g.Settle(true)
 	return g, nil
 }
 
 func (g *Group) restore(key records.EpochGroupKey, value []byte) (err error) {
 	switch key.Kind {
 	case records.EpochKind:
-		g.epoch, err = records.ReadEpoch(value)
+		g.GroupEpoch, err = records.ReadEpoch(value)
 	case records.TargetEpochKind:
-		g.targetEpoch, err = records.ReadEpoch(value)
-	case records.TargetKind:
-		g.target[key.Name], err = records.ReadTarget(value)
+		g.TargetEpoch, err = records.ReadEpoch(value)
 	case records.RegexKind:
-		g.regexes[key.Name], err = records.ReadRegex(value)
+		var regex records.Regex
+		regex, err = records.ReadRegex(value)
+		g.regexes.Set(key.Name, regex)
 	case records.TopicsKind:
 		var topics []records.Topic
 		topics, err = records.ReadTopics(value)
+		g.topics = make(map[string]records.Topic, len(topics))
 		for _, topic := range topics {
 			g.topics[topic.Name] = topic
 		}
@@ -77,26 +73,16 @@ func (g *Group) restore(key records.EpochGroupKey, value []byte) (err error) {
 	return err
 }
 
-// restoreMember decodes a member's metadata and its current assignment, which may be nil.
-func restoreMember(id string, metadata, current []byte) (*member, error) {
-	m := &member{id: id}
-	err := m.restoreRecord(metadata)
-	if err == nil && current != nil {
-		err = m.restoreCurrent(current)
-	}
-	return m, err
-}
-
 func (m *member) restoreRecord(value []byte) error {
 	r, err := records.ReadMember(value)
 	if err != nil {
 		return err
 	}
-	m.instance, m.rack = records.OrEmpty(r.InstanceID), records.OrEmpty(r.RackID)
-	m.client = client{ID: r.ClientID, Host: r.ClientHost}
+	m.Instance, m.Rack = records.OrEmpty(r.InstanceID), records.OrEmpty(r.RackID)
+	m.ClientID, m.ClientHost = r.ClientID, r.ClientHost
 	m.names, m.regex, m.assignor = ordered(r.Names), records.OrEmpty(r.Regex), records.OrEmpty(r.Assignor)
-	m.rebalance = time.Duration(r.RebalanceMillis) * time.Millisecond
-	m.classic = r.Classic
+	m.Rebalance = time.Duration(r.RebalanceMillis) * time.Millisecond
+	m.Classic = r.Classic
 	return nil
 }
 
@@ -105,9 +91,9 @@ func (m *member) restoreCurrent(value []byte) error {
 	if err != nil {
 		return err
 	}
-	m.epoch, m.previous = c.Epoch, c.Previous
-	m.assigned, m.revoking = c.Assigned, c.Revoking
+	m.Epoch, m.Previous = c.Epoch, c.Previous
+	m.Assigned, m.Revoking = c.Assigned, c.Revoking
 	m.since = sinceOf(&member{}, c.Assigned.Plus(c.Revoking), c.Epoch)
-	m.state, err = membership.ReadState(c.State)
+	m.State, err = membership.ReadState(c.State)
 	return err
 }

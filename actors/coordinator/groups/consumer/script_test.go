@@ -446,8 +446,8 @@ func (p *player) shownRecord(one batch.Record) string {
 }
 
 func (p *player) state() string {
-	text := fmt.Sprintf("%s epoch=%d [%s]", p.group.State(), p.group.epoch,
-		strings.Join(slices.Sorted(maps.Keys(p.group.members)), " "))
+	text := fmt.Sprintf("%s epoch=%d [%s]", p.group.State(), p.group.Epoch(),
+		strings.Join(p.group.MemberIDs(), " "))
 	if next := p.group.Next(); !next.IsZero() {
 		text += " next=" + next.Sub(time.Unix(1000, 0)).String()
 	}

@@ -19,58 +19,30 @@ import (
 // fenced.
 func (g *Group) advance(now time.Time, from admitted, next *member, has ownedPartitions, topics Topics,
 ) *member {
-	if from.replaces != nil {
-		g.replace(from.replaces, from.m)
-	}
-	if from.isNew {
-		g.timers[next.id] = &timers{}
-	}
-	if from.isNew || !next.sameMetadata(from.m) {
-		g.put(next)
-		g.Write(records.MemberKind, next.id, records.MemberValue(next.record()))
-	} else if g.filters(next) && next.stale {
-		g.put(next)
+	g.Update(from, next, !next.sameMetadata(from.Member))
+	if g.filters(next) && next.stale { // Its access has changed, which is not in its record.
+		g.Put(next)
 	}
 	var added *member
-	if from.isNew && from.replaces == nil {
+	if from.IsNew && from.Replaces == nil {
 		added = next
-		g.NoteCause(g.epoch, next.identify(), evidence.Joined, nil)
-	} else if !next.sameSubscription(from.m) {
-		g.NoteCause(g.epoch, next.identify(), evidence.Rejoined, nil)
+		g.NoteCause(g.GroupEpoch, next.Identify(), evidence.Joined, nil)
+	} else if !next.sameSubscription(from.Member) {
+		g.NoteCause(g.GroupEpoch, next.Identify(), evidence.Rejoined, nil)
 	}
-	g.refresh(now, topics, g.epoch == 0 || !next.sameSubscription(from.m), added)
-	next = g.members[next.id]
-	if g.epoch > g.targetEpoch && g.assignmentDelay(now) == 0 {
-		g.updateTarget()
+	g.refresh(now, topics, g.GroupEpoch == 0 || !next.sameSubscription(from.Member), added)
+	next = g.Members.Get(next.ID)
+	if g.GroupEpoch > g.TargetEpoch && g.assignmentDelay(now) == 0 {
+		g.UpdateTarget(g.assign())
+		g.Write(records.TargetEpochKind, "", records.EpochValue(g.GroupEpoch))
 		g.assignedAt = now
 	}
 	m := next
-	if !from.missed {
+	if !from.Missed {
 		m = g.reconcile(next, has)
 	}
-	if !m.sameAssignment(next) || from.isNew {
-		g.put(m)
-		g.Write(records.CurrentKind, m.id, records.CurrentValue(m.current()))
-	}
+	g.UpdateAssignment(next, m, from.IsNew)
 	return m
-}
-
-// replace replaces a static member with its successor, which takes over its target assignment.
-func (g *Group) replace(old, next *member) {
-	target := g.target[old.id]
-	g.erase(old)
-	g.setTarget(next.id, target, true)
-	g.put(next)
-	g.Write(records.TargetKind, next.id, records.TargetValue(target))
-}
-
-// erase removes a member with all its records.
-func (g *Group) erase(m *member) {
-	g.drop(m.id)
-	g.setTarget(m.id, nil, false)
-	g.Write(records.CurrentKind, m.id, nil)
-	g.Write(records.TargetKind, m.id, nil)
-	g.Write(records.MemberKind, m.id, nil)
 }
 
 // The cost of a target assignment grows with the number of members, and every join invalidates the target. A
@@ -85,10 +57,10 @@ const (
 // assignmentDelay returns the time until the next target assignment may be computed. A group with classic
 // members has no delay, because the coordinator cannot set their heartbeat interval.
 func (g *Group) assignmentDelay(now time.Time) time.Duration {
-	if len(g.members) <= smallGroupSize || g.classicMembers > 0 {
+	if g.Size() <= smallGroupSize || g.classicMembers > 0 {
 		return 0
 	}
-	return max(0, g.assignedAt.Add(time.Duration(len(g.members))*assignDelayPerMember).Sub(now))
+	return max(0, g.assignedAt.Add(time.Duration(g.Size())*assignDelayPerMember).Sub(now))
 }
 
 // refresh recomputes the subscribed topics, and bumps the group epoch if they have changed or bump is set. If
@@ -104,27 +76,25 @@ func (g *Group) refresh(now time.Time, topics Topics, bump bool, added *member) 
 	}
 	var read map[string]records.Topic
 	if known && added != nil {
-		read = g.subscribedWith(g.members[added.id], topics)
+		read = g.subscribedWith(g.Members.Get(added.ID), topics)
 	} else {
 		read = g.subscribed(topics)
 	}
 	if !maps.Equal(read, g.topics) {
-		g.saveUndo()
 		g.topics, bump = read, true
 		g.Write(records.TopicsKind, "", records.TopicsValue(inOrder(read)))
 	}
 	if bump {
-		g.saveUndo()
-		g.epoch = max(g.epoch, membership.EmptyEpoch) + 1
-		g.Write(records.EpochKind, "", records.EpochValue(g.epoch))
+		g.GroupEpoch = max(g.GroupEpoch, membership.EmptyEpoch) + 1
+		g.Write(records.EpochKind, "", records.EpochValue(g.GroupEpoch))
 	}
-	g.seen = topics.Version() // after touch, so that an undone change checks the topics again
+	g.seen = topics.Version()
 }
 
 // subscribed returns the topics that members subscribe to and that exist.
 func (g *Group) subscribed(topics Topics) map[string]records.Topic {
 	read := map[string]records.Topic{}
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		for _, name := range g.namesOf(m) {
 			if _, known := read[name]; known {
 				continue
@@ -147,7 +117,7 @@ func (g *Group) subscribedWith(added *member, topics Topics) map[string]records.
 			continue
 		}
 		if len(read) == len(g.topics) {
-			read = maps.Clone(read)
+			read = maps.Collect(maps.All(read)) // Unlike a clone, this is never nil.
 		}
 		read[name] = topic
 	}
@@ -162,7 +132,7 @@ func (g *Group) namesOf(m *member) []string {
 	if g.filters(m) {
 		return slices.Concat(m.names, m.permitted)
 	}
-	return append(slices.Clone(m.names), g.regexes[m.regex].Topics...)
+	return append(slices.Clone(m.names), g.regexes.Get(m.regex).Topics...)
 }
 
 func inOrder(topics map[string]records.Topic) []records.Topic {
@@ -176,30 +146,32 @@ func inOrder(topics map[string]records.Topic) []records.Topic {
 // resolveRegexes updates the matches of the members' expressions, and reports whether that has changed their
 // subscriptions. Expressions whose matches are unknown at the moment keep those from the log.
 func (g *Group) resolveRegexes(now time.Time, topics Topics) bool {
-	if g.regexMembers == 0 && len(g.regexes) == 0 {
+	if g.regexMembers == 0 && g.regexes.Len() == 0 {
 		return false
 	}
 	wanted := map[string]bool{}
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		if m.regex != "" {
 			wanted[m.regex] = true
 		}
 	}
 	changed := g.forget(wanted)
 	for _, expression := range slices.Sorted(maps.Keys(wanted)) {
-		before, known := g.regexes[expression]
+		before, known := g.regexes.Lookup(expression)
 		found, looked := topics.Matching(expression)
 		if !looked {
 			continue
 		}
 		if known && same(found, before.Topics) {
-			before.Topics = found // Sharing the slice makes the next comparison cheap.
-			g.regexes[expression] = before
+			if len(found) > 0 && &found[0] != &before.Topics[0] {
+				before.Topics = found // Sharing the slice makes the next comparison cheap.
+				g.regexes.Set(expression, before)
+			}
 			continue
 		}
-		g.saveUndo()
 		x := records.Regex{Topics: found, Version: int64(topics.Version()), Time: now.UnixMilli()}
-		g.regexes[expression], changed = x, true
+		g.regexes.Set(expression, x)
+		changed = true
 		g.Write(records.RegexKind, expression, records.RegexValue(&x))
 	}
 	return changed
@@ -213,7 +185,7 @@ func same(a, b []string) bool {
 // Refresh bumps the group epoch if the topics that match a regular expression have changed. The members are
 // reconciled at their next heartbeats.
 func (g *Group) Refresh(now time.Time, topics Topics) {
-	if len(g.members) > 0 && g.downgraded == nil {
+	if g.Size() > 0 && g.downgraded == nil {
 		g.refresh(now, topics, false, nil)
 	}
 }
@@ -224,7 +196,7 @@ func (g *Group) Expressions() []string {
 		return nil
 	}
 	wanted := map[string]bool{}
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		if m.regex != "" {
 			wanted[m.regex] = true
 		}
@@ -234,17 +206,16 @@ func (g *Group) Expressions() []string {
 
 // Knows reports whether the group has resolved a regular expression before.
 func (g *Group) Knows(expression string) bool {
-	_, known := g.regexes[expression]
+	_, known := g.regexes.Lookup(expression)
 	return known
 }
 
 // forget drops the expressions that no member has any more.
 func (g *Group) forget(wanted map[string]bool) bool {
 	changed := false
-	for _, expression := range slices.Sorted(maps.Keys(g.regexes)) {
+	for _, expression := range membership.SortedKeys(&g.regexes) {
 		if !wanted[expression] {
-			g.saveUndo()
-			delete(g.regexes, expression)
+			g.regexes.Delete(expression)
 			g.Write(records.RegexKind, expression, nil)
 			changed = true
 		}
@@ -258,8 +229,8 @@ func (g *Group) assign() map[string]records.Partitions {
 	for _, topic := range g.topics {
 		in.Partitions[topic.ID] = topic.Partitions
 	}
-	for id, m := range g.members {
-		one := assignor.Member{ID: id, Instance: m.instance, Previous: g.target[id]}
+	for id, m := range g.Members.All() {
+		one := assignor.Member{ID: id, Instance: m.Instance, Previous: g.Target.Get(id)}
 		for _, name := range g.namesOf(m) {
 			if topic, reads := g.topics[name]; reads {
 				one.Topics = append(one.Topics, topic.ID)
@@ -270,26 +241,10 @@ func (g *Group) assign() map[string]records.Partitions {
 	return assignor.ByName(g.Assignor())(in)
 }
 
-// updateTarget computes and stores the target assignment for the current group epoch.
-func (g *Group) updateTarget() {
-	g.saveUndo()
-	target := g.assign()
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		before, known := g.target[id]
-		if known && before.Equal(target[id]) {
-			continue
-		}
-		g.setTarget(id, target[id], true)
-		g.Write(records.TargetKind, id, records.TargetValue(target[id]))
-	}
-	g.targetEpoch = g.epoch
-	g.Write(records.TargetEpochKind, "", records.EpochValue(g.epoch))
-}
-
 // Assignor returns the name of the assignor that most members ask for, the default one if none does.
 func (g *Group) Assignor() string {
 	votes := map[string]int{}
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		votes[m.assignor]++
 	}
 	best := ""

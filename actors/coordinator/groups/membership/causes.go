@@ -36,11 +36,3 @@ func (c *Causes) TakeCauses() []evidence.Rebalance {
 	c.noted = nil
 	return noted
 }
-
-// Timeout returns the cause for the removal of a member that has missed a deadline.
-func Timeout(sessionExpired bool) evidence.Cause {
-	if sessionExpired {
-		return evidence.SessionTimeout
-	}
-	return evidence.RebalanceTimeout
-}

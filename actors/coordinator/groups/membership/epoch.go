@@ -3,6 +3,7 @@ package membership
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -42,14 +43,42 @@ const (
 // epochsInCommits is the first version of OffsetCommit whose generation may be an epoch of a member.
 const epochsInCommits = 9
 
-// CheckCommit validates the epoch and version of an OffsetCommit against the member's current epoch. An older
-// epoch is accepted here, and the caller checks it for each partition (KIP-1251).
-func CheckCommit(member, epoch int32, version int16) protocol.Code {
-	switch {
+// CheckCommit reports whether offsets may be committed for a member, or without one (epoch below 0) while the
+// group is empty. version is the OffsetCommit version, or math.MaxInt16 for a transactional commit. An epoch
+// older than that of the member is accepted here, and the group type checks it for each partition (KIP-1251).
+func (g *Group[M, P, A, R]) CheckCommit(epoch int32, id string, version int16) protocol.Code {
+	if epoch < 0 && g.Size() == 0 {
+		return protocol.None
+	}
+	switch m := g.Members.Get(id); {
+	case m == nil || m.common().Classic != nil:
+		return g.checkEpoch(epoch, id)
 	case version < epochsInCommits:
 		return protocol.UnsupportedVersion
-	case epoch > member || epoch < 0:
+	case epoch > m.common().Epoch || epoch < 0:
 		return protocol.StaleMemberEpoch
 	}
 	return protocol.None
+}
+
+// CheckFetch validates the member id and epoch of an OffsetFetch. A request without a member (no id and a
+// negative epoch) is always allowed.
+func (g *Group[M, P, A, R]) CheckFetch(epoch int32, id *string) protocol.Code {
+	if id == nil && epoch < 0 {
+		return protocol.None
+	}
+	return g.checkEpoch(epoch, records.OrEmpty(id))
+}
+
+// checkEpoch accepts only the current epoch of a member.
+func (g *Group[M, P, A, R]) checkEpoch(epoch int32, id string) protocol.Code {
+	switch m := g.Members.Get(id); {
+	case m == nil:
+		return protocol.UnknownMemberID
+	case m.common().Epoch == epoch:
+		return protocol.None
+	case m.common().Classic != nil:
+		return protocol.IllegalGeneration
+	}
+	return protocol.StaleMemberEpoch
 }

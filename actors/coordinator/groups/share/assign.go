@@ -19,7 +19,6 @@ func (g *Group) advance(now time.Time, topics Topics, bump bool) {
 		read := g.subscribed(topics)
 		hash := hashOf(g.ready(read))
 		if bump || hash != g.hash {
-			g.saveUndo()
 			g.hash = hash
 			g.bumpEpoch()
 		}
@@ -27,7 +26,7 @@ func (g *Group) advance(now time.Time, topics Topics, bump bool) {
 		g.seen = topics.Version()
 	}
 	g.maybeInitialize(now, topics)
-	if g.epoch > g.targetEpoch && g.assignmentDelay(now) == 0 {
+	if g.GroupEpoch > g.TargetEpoch && g.assignmentDelay(now) == 0 {
 		g.updateTarget(now, topics)
 	}
 }
@@ -35,19 +34,18 @@ func (g *Group) advance(now time.Time, topics Topics, bump bool) {
 // bumpEpoch increments and writes the group epoch. The hash in the record tells the next coordinator whether
 // it has to bump the epoch again.
 func (g *Group) bumpEpoch() {
-	g.saveUndo()
-	g.epoch++
-	g.Write(records.ShareEpochKind, "", records.ShareEpochValue(g.epoch, g.hash))
-	if len(g.members) == 0 { // An empty group needs no assignment.
-		g.targetEpoch = g.epoch
-		g.Write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, time.Time{}))
+	g.GroupEpoch++
+	g.Write(records.ShareEpochKind, "", records.ShareEpochValue(g.GroupEpoch, g.hash))
+	if g.Size() == 0 { // An empty group needs no assignment.
+		g.TargetEpoch = g.GroupEpoch
+		g.Write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.GroupEpoch, time.Time{}))
 	}
 }
 
 // subscribed returns the topics that members subscribe to and that exist, in the order of their names.
 func (g *Group) subscribed(topics Topics) []records.Topic {
 	names := map[string]bool{}
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		for _, name := range m.names {
 			names[name] = true
 		}
@@ -98,8 +96,8 @@ func (g *Group) updateTarget(now time.Time, topics Topics) {
 	for topic, list := range ready {
 		in.Partitions[topic] = int32(len(list))
 	}
-	for id, m := range g.members {
-		one := assignor.Member{ID: id, Previous: ranksOf(g.target[id], ready)}
+	for id, m := range g.Members.All() {
+		one := assignor.Member{ID: id, Previous: ranksOf(g.Target.Get(id), ready)}
 		for _, name := range m.names {
 			if topic, exists := topics.Topic(name); exists && ready[topic.ID] != nil {
 				one.Topics = append(one.Topics, topic.ID)
@@ -107,18 +105,12 @@ func (g *Group) updateTarget(now time.Time, topics Topics) {
 		}
 		in.Members = append(in.Members, one)
 	}
-	g.saveUndo()
 	target := assignor.Simple(in)
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		next := partitionsAt(target[id], ready)
-		if before, known := g.target[id]; known && before.Equal(next) {
-			continue
-		}
-		g.target[id] = next
-		g.Write(records.ShareTargetKind, id, records.TargetValue(next))
+	for id, ranks := range target {
+		target[id] = partitionsAt(ranks, ready)
 	}
-	g.targetEpoch = g.epoch
-	g.Write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, now))
+	g.UpdateTarget(target)
+	g.Write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.GroupEpoch, now))
 	if len(ready) > 0 {
 		g.assignedAt = now
 	}

@@ -36,8 +36,8 @@
 // the given offset, in a new epoch, and the response waits for the leaders.
 //
 //	file            holds
-//	group.go        the group; rollback
-//	member.go       members; validation of requests and member epochs
+//	group.go        the group
+//	member.go       members; validation of requests
 //	heartbeat.go    ShareGroupHeartbeat; members that leave or time out
 //	assign.go       the group epoch and the target assignment
 //	share_state.go  initialization and deletion of share state

@@ -1,7 +1,6 @@
 package share
 
 import (
-	"maps"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
@@ -27,38 +26,29 @@ type Topics interface {
 
 // Group is one group. Its methods take the present time, which does not go backwards.
 type Group struct {
-	settings *Settings
-	id       string
+	base
 	state
-	membership.Causes
-	membership.Deadlines
-	membership.Outbox
-	before     *state               // state that Settle restores on failure; nil if unchanged
-	sessions   map[string]time.Time // session deadlines, by member id
-	assignedAt time.Time            // when this coordinator last computed a non-empty target
+	settings   *Settings
+	settled    state     // as of the last Settle
+	assignedAt time.Time // when this coordinator last computed a non-empty target
 	stateOps   stateOps
 }
 
-// state is the part of a group that is stored in the log. Its members and partition sets are immutable.
+// base has no use for the reports of members, which never have to revoke a partition.
+type base = membership.Group[member, *member, records.Partitions, struct{}]
+
+// state is the rest of what is stored in the log. Its values are immutable.
 type state struct {
-	epoch       int32
-	hash        int64 // hash of the assignable partitions
-	targetEpoch int32 // -1: there is no target
-	members     map[string]*member
-	target      map[string]records.Partitions
-	shareState  records.ShareState
-	seen        uint64 // metadata version that epoch reflects; 0 forces a refresh
-	dead        bool
+	hash       int64 // hash of the assignable partitions
+	shareState records.ShareState
+	seen       uint64 // metadata version that the group epoch reflects; 0 forces a refresh
 }
 
-// New returns an empty group.
+// New returns an empty group. Its target epoch is -1, which means that there is no target.
 func New(id string, settings *Settings) *Group {
-	return &Group{
-		settings: settings, id: id, Outbox: membership.Outbox{Group: id}, sessions: map[string]time.Time{},
-		state: state{
-			targetEpoch: -1, members: map[string]*member{}, target: map[string]records.Partitions{},
-		},
-	}
+	g := &Group{settings: settings}
+	g.Init(id, &groupType, -1, nil)
+	return g
 }
 
 // SetSettings replaces the group's settings.
@@ -67,59 +57,22 @@ func (g *Group) SetSettings(settings *Settings) { g.settings = settings }
 // StateName returns Kafka's name of the state of the group.
 func (g *Group) StateName() string {
 	switch {
-	case g.dead:
+	case g.Removed:
 		return "Dead"
-	case len(g.members) == 0:
+	case g.Size() == 0:
 		return "Empty"
 	}
 	return "Stable"
 }
 
-// Epoch returns the epoch of the group, 0 before its first member.
-func (g *Group) Epoch() int32 { return g.epoch }
-
-// Size returns the number of members.
-func (g *Group) Size() int { return len(g.members) }
-
-// Recorded reports whether the group has records in the log, counting uncommitted ones.
-func (g *Group) Recorded() bool { return g.epoch > 0 }
-
-// saveUndo saves the state for a rollback, unless it was saved since the last Settle. It must precede every
-// change of the state.
-func (g *Group) saveUndo() {
-	if g.before == nil {
-		before := g.state
-		before.members, before.target = maps.Clone(g.members), maps.Clone(g.target)
-		g.before = &before
-	}
-}
-
 // Settle confirms the changes since the last Settle if their records are committed, and rolls them back
 // otherwise.
 func (g *Group) Settle(committed bool) {
-	if !committed && g.before != nil {
-		g.state = *g.before
+	g.base.Settle(committed)
+	if membership.SettleValue(&g.state, &g.settled, committed); !committed {
 		g.seen = 0
 	}
-	g.before = nil
 	g.stateOps.settle(committed)
-	maps.DeleteFunc(g.sessions, func(id string, _ time.Time) bool { return g.members[id] == nil })
-}
-
-// renewSession restarts the session timeout of a member.
-func (g *Group) renewSession(now time.Time, id string) {
-	g.sessions[id] = g.SetDeadline(now.Add(g.settings.Session))
-}
-
-// Next returns the time at which Tick is next due, or zero if there is no deadline.
-func (g *Group) Next() time.Time {
-	var next time.Time
-	for id, due := range g.sessions {
-		if g.members[id] != nil {
-			next = membership.First(next, due)
-		}
-	}
-	return next
 }
 
 // client is the client that sends a request, as the record of a member keeps it.
@@ -127,7 +80,7 @@ type client = classic.Client
 
 // ConsumedTopics returns the topics that the members subscribe to. Names may be repeated.
 func (g *Group) ConsumedTopics() (names []string) {
-	for _, m := range g.members {
+	for _, m := range g.Members.All() {
 		names = append(names, m.names...)
 	}
 	return names

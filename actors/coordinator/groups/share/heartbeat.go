@@ -1,7 +1,6 @@
 package share
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -19,46 +18,38 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ShareGroupHeartbeat
 	if r.MemberEpoch == membership.Leaving {
 		return g.leave(r, topics)
 	}
-	before, isNew, err := g.admit(r)
+	from, err := g.admit(r)
 	if err != nil {
 		return Refused(err)
 	}
+	before := from.Member
 	m := before.withRequest(r, who)
-	if isNew || !m.sameMetadata(before) {
-		g.saveUndo()
-		g.members[m.id] = m
-		g.Write(records.ShareMemberKind, m.id, records.ShareMemberValue(m.record()))
+	g.Update(from, m, !m.sameMetadata(before))
+	if from.IsNew {
+		g.NoteCause(g.GroupEpoch, m.Identify(), evidence.Joined, nil)
 	}
-	if isNew {
-		g.NoteCause(g.epoch, m.identify(), evidence.Joined, nil)
-	}
-	g.renewSession(now, m.id)
+	g.RenewSession(now, m, g.settings.Session)
 	g.advance(now, topics, !slices.Equal(m.names, before.names))
-	m = g.reconcile(m, isNew)
+	m = g.reconcile(m, from.IsNew)
 	response := kmsg.NewPtrShareGroupHeartbeatResponse()
-	response.MemberID, response.MemberEpoch = &m.id, m.epoch
+	response.MemberID, response.MemberEpoch = &m.ID, m.Epoch
 	response.HeartbeatIntervalMillis = int32(g.interval(now, m).Milliseconds())
-	missed := r.MemberEpoch != before.epoch // The member missed the response with its latest assignment.
-	if missed || r.SubscribedTopicNames != nil || !m.assigned.Equal(before.assigned) {
-		response.Assignment = assignmentOf(m.assigned)
+	missed := r.MemberEpoch != before.Epoch // The member missed the response with its latest assignment.
+	if missed || r.SubscribedTopicNames != nil || !m.Assigned.Equal(before.Assigned) {
+		response.Assignment = assignmentOf(m.Assigned)
 	}
 	return response
 }
 
 // reconcile moves a member to the target epoch and gives it its target assignment.
 func (g *Group) reconcile(m *member, isNew bool) *member {
-	target := g.target[m.id]
-	if !isNew && m.epoch == g.targetEpoch && m.assigned.Equal(target) {
+	target := g.Target.Get(m.ID)
+	if !isNew && m.Epoch == g.TargetEpoch && m.Assigned.Equal(target) {
 		return m
 	}
 	next := *m
-	if next.epoch != g.targetEpoch {
-		next.previous, next.epoch = next.epoch, g.targetEpoch
-	}
-	next.assigned = target
-	g.saveUndo()
-	g.members[m.id] = &next
-	g.Write(records.ShareCurrentKind, m.id, records.ShareCurrentValue(next.current()))
+	next.SetAssignment(g.TargetEpoch, membership.Stable, target, nil)
+	g.UpdateAssignment(m, &next, isNew)
 	return &next
 }
 
@@ -70,8 +61,8 @@ const minInterval = 50 * time.Millisecond
 func (g *Group) interval(now time.Time, m *member) time.Duration {
 	wait := g.settings.Heartbeat
 	switch {
-	case len(m.assigned) > 0:
-	case g.epoch > g.targetEpoch:
+	case len(m.Assigned) > 0:
+	case g.GroupEpoch > g.TargetEpoch:
 		wait = g.assignmentDelay(now)
 	case len(g.stateOps.open) > 0:
 		wait = 0
@@ -82,28 +73,20 @@ func (g *Group) interval(now time.Time, m *member) time.Duration {
 }
 
 func (g *Group) leave(r *kmsg.ShareGroupHeartbeatRequest, topics Topics) *kmsg.ShareGroupHeartbeatResponse {
-	if g.members[r.MemberID] == nil {
-		return Refused(membership.Unknown(r.MemberID, g.id))
+	remove := func(m *member) { g.remove(topics, m) }
+	if err := g.LeaveByHeartbeat(r.MemberID, nil, r.MemberEpoch, remove); err != nil {
+		return Refused(err)
 	}
-	g.NoteCause(g.epoch, g.members[r.MemberID].identify(), evidence.Left, nil)
-	g.erase(topics, r.MemberID)
 	response := kmsg.NewPtrShareGroupHeartbeatResponse()
 	response.MemberID, response.MemberEpoch = &r.MemberID, membership.Leaving
 	return response
 }
 
-// erase removes members and bumps the group epoch. A later heartbeat of another member reassigns their
+// remove removes members and bumps the group epoch. A later heartbeat of another member reassigns their
 // partitions.
-func (g *Group) erase(topics Topics, ids ...string) {
-	g.saveUndo()
-	for _, id := range ids {
-		delete(g.members, id)
-		delete(g.target, id)
-		for _, kind := range []records.Kind{
-			records.ShareCurrentKind, records.ShareTargetKind, records.ShareMemberKind,
-		} {
-			g.Write(kind, id, nil)
-		}
+func (g *Group) remove(topics Topics, members ...*member) {
+	for _, m := range members {
+		g.Erase(m)
 	}
 	g.hash = hashOf(g.ready(g.subscribed(topics)))
 	g.bumpEpoch()
@@ -111,21 +94,10 @@ func (g *Group) erase(topics Topics, ids ...string) {
 
 // Tick removes the members whose session has timed out.
 func (g *Group) Tick(now time.Time, topics Topics) {
-	var silent []string
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		if !now.Before(g.sessions[id]) {
-			silent = append(silent, id)
-			g.NoteCause(g.epoch, g.members[id].identify(), evidence.SessionTimeout, nil)
-			g.sessions[id] = now.Add(time.Second) // retried then if the removal cannot be written
-		}
-	}
-	if len(silent) > 0 {
-		g.erase(topics, silent...)
+	if silent := slices.Collect(g.Expired(now)); len(silent) > 0 {
+		g.remove(topics, silent...)
 	}
 }
-
-// Awaited returns no members: a share consumer has nothing to revoke.
-func (g *Group) Awaited() []evidence.Member { return nil }
 
 // Refused returns the heartbeat response that carries err.
 func Refused(err error) *kmsg.ShareGroupHeartbeatResponse {

@@ -96,11 +96,11 @@ func (m *model) settled() string {
 	for _, topic := range m.topics {
 		total += int(topic.Partitions)
 	}
-	for id, one := range m.g.members {
-		if m.epochs[id] != one.epoch {
-			return fmt.Sprintf("member %s is in epoch %d and believes to be in %d", id, one.epoch, m.epochs[id])
+	for id, one := range m.g.Members.All() {
+		if m.epochs[id] != one.Epoch {
+			return fmt.Sprintf("member %s is in epoch %d and believes to be in %d", id, one.Epoch, m.epochs[id])
 		}
-		for topic, list := range one.assigned {
+		for topic, list := range one.Assigned {
 			for _, index := range list {
 				holders[At(topic, index)]++
 				if _, keeps := m.leaders[At(topic, index)]; !keeps {
@@ -108,20 +108,20 @@ func (m *model) settled() string {
 				}
 			}
 		}
-		most, least = max(most, one.assigned.Len()), min(least, one.assigned.Len())
+		most, least = max(most, one.Assigned.Len()), min(least, one.Assigned.Len())
 	}
-	each := (len(m.g.members) + total - 1) / total
+	each := (m.g.Size() + total - 1) / total
 	for at, count := range holders {
 		if count != each {
 			return fmt.Sprintf("got %d members for %v, want %d", count, at, each)
 		}
 	}
-	if len(holders) != total || most-least > 1 || len(m.g.members) != len(m.epochs) {
+	if len(holders) != total || most-least > 1 || m.g.Size() != len(m.epochs) {
 		return fmt.Sprintf("got %d of %d partitions, %d to %d for each of %d members", len(holders), total, least, most,
-			len(m.g.members))
+			m.g.Size())
 	}
 	again, err := Restore("g", m.log, &m.settings, m.now)
-	if err != nil || again.epoch != m.g.epoch || again.hash != m.g.hash || len(again.members) != len(m.g.members) ||
+	if err != nil || again.Epoch() != m.g.Epoch() || again.hash != m.g.hash || again.Size() != m.g.Size() ||
 		!again.shareState.Initialized.Equal(records.Partitions(m.g.shareState.Initialized)) {
 		return fmt.Sprintf("got another group from the log: %v", err)
 	}

@@ -96,7 +96,6 @@ func (g *Group) setShareState(next records.ShareState) {
 	maps.DeleteFunc(next.Names, func(topic records.TopicID, _ string) bool {
 		return next.Initialized[topic] == nil && next.Initializing[topic] == nil && !next.Deleting[topic]
 	})
-	g.saveUndo()
 	g.shareState = next
 	g.Write(records.ShareStateKind, "", records.ShareStateValue(&next))
 }
@@ -123,10 +122,10 @@ func (g *Group) maybeInitialize(now time.Time, topics Topics) {
 	if len(op.Partitions) == 0 {
 		return
 	}
-	if g.epoch == g.stateOps.loadedEpoch { // A new epoch fences the previous coordinator's requests.
+	if g.GroupEpoch == g.stateOps.loadedEpoch { // A new epoch fences the previous coordinator's requests.
 		g.bumpEpoch()
 	}
-	op.Epoch = g.epoch
+	op.Epoch = g.GroupEpoch
 	g.stateOps.add(op)
 	for _, at := range op.Partitions {
 		if at.Start < 0 {
@@ -218,7 +217,7 @@ func (g *Group) Alter(r AlterOffsets, topics Topics) uint64 {
 		next.Initializing = next.Initializing.Plus(records.PartitionsOf(more))
 		g.setShareState(next)
 	}
-	return g.stateOps.add(StateOp{Epoch: g.epoch, Partitions: r.Partitions})
+	return g.stateOps.add(StateOp{Epoch: g.GroupEpoch, Partitions: r.Partitions})
 }
 
 // DropTopics deletes the group's share state for topics. It returns the number of the StateOp, or 0 if there

@@ -1,7 +1,6 @@
 package streams
 
 import (
-	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,17 +11,8 @@ import (
 
 // Check returns the error of a heartbeat that is invalid for any group, nil if there is none.
 func Check(r *kmsg.StreamsGroupHeartbeatRequest) error {
-	for _, one := range []struct {
-		name string
-		text *string
-	}{{"MemberId", &r.MemberID}, {"GroupId", &r.Group}, {"InstanceId", r.InstanceID}, {"RackId", r.RackID}} {
-		if one.text != nil && *one.text == "" {
-			return protocol.Errorf(protocol.InvalidRequest, "%s can't be empty.", one.name)
-		}
-	}
-	if len(r.Group) > math.MaxInt16 || len(r.MemberID) > math.MaxInt16 {
-		return protocol.Errorf(protocol.InvalidRequest, "GroupId and MemberId can't have more than %d bytes.",
-			math.MaxInt16)
+	if err := membership.CheckIDs(r.Group, &r.MemberID, r.InstanceID, r.RackID); err != nil {
+		return err
 	}
 	lists := 0
 	for _, list := range [][]kmsg.TaskIDs{r.ActiveTasks, r.StandbyTasks, r.WarmupTasks} {

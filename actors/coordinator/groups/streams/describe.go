@@ -6,31 +6,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/sticky"
-	"github.com/chronik-go/chronik/protocol"
 )
-
-// CheckCommit reports whether offsets may be committed for a member, or without one (epoch below 0) while the
-// group is empty. version is the OffsetCommit version, or math.MaxInt16 for a transactional commit. An epoch
-// older than that of the member is accepted here, but see StaleCommit.
-func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code {
-	if epoch < 0 && len(g.members) == 0 {
-		return protocol.None
-	}
-	m := g.members[id]
-	if m == nil {
-		return protocol.UnknownMemberID
-	}
-	return membership.CheckCommit(m.epoch, epoch, version)
-}
 
 // StaleCommit reports whether a commit that CheckCommit has accepted is stale for a partition: its epoch is
 // not the member's current epoch, and the member has not owned the partition's task ever since that epoch.
 func (g *Group) StaleCommit(epoch int32, id, topic string, index int32) bool {
-	m := g.members[id]
-	if m == nil || m.epoch == epoch {
+	m := g.Members.Get(id)
+	if m == nil || m.Epoch == epoch {
 		return false
 	}
 	since, has := m.since[records.Task{Subtopology: g.readerOf(topic), Partition: index}]
@@ -51,7 +35,7 @@ func (g *Group) readerOf(topic string) string {
 
 // SubscribesTo reports whether the members read a topic.
 func (g *Group) SubscribesTo(topic string) bool {
-	return len(g.members) > 0 && g.topology != nil && slices.ContainsFunc(g.topology.Subtopologies,
+	return g.Size() > 0 && g.topology != nil && slices.ContainsFunc(g.topology.Subtopologies,
 		func(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bool {
 			return slices.Contains(sourcesOf(&s), topic)
 		})
@@ -59,29 +43,13 @@ func (g *Group) SubscribesTo(topic string) bool {
 
 // ConsumedTopics returns the source topics of the topology while the group has members.
 func (g *Group) ConsumedTopics() (names []string) {
-	if len(g.members) == 0 || g.topology == nil {
+	if g.Size() == 0 || g.topology == nil {
 		return nil
 	}
 	for i := range g.topology.Subtopologies {
 		names = append(names, sourcesOf(&g.topology.Subtopologies[i])...)
 	}
 	return names
-}
-
-// CheckFetch validates the member id and epoch of an OffsetFetch. A request without a member (no id and a
-// negative epoch) is always allowed.
-func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {
-	if id == nil && epoch < 0 {
-		return protocol.None
-	}
-	m := g.members[records.OrEmpty(id)]
-	switch {
-	case m == nil:
-		return protocol.UnknownMemberID
-	case m.epoch == epoch:
-		return protocol.None
-	}
-	return protocol.StaleMemberEpoch
 }
 
 // Describe asks for the group as Group.Describe returns it.
@@ -92,22 +60,22 @@ type Describe struct{}
 func (g *Group) Describe(topics Topics) kmsg.StreamsGroupDescribeResponseGroup {
 	answer := kmsg.NewStreamsGroupDescribeResponseGroup()
 	assignor := sticky.Name
-	answer.Group, answer.State, answer.Epoch = g.id, g.State().String(), g.epoch
-	answer.AssignmentEpoch, answer.AssignorName = g.targetEpoch, &assignor
+	answer.Group, answer.State, answer.Epoch = g.ID, g.State().String(), g.GroupEpoch
+	answer.AssignmentEpoch, answer.AssignorName = g.TargetEpoch, &assignor
 	if g.topology != nil {
 		answer.Topology = g.describedTopology(topics)
 	}
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		answer.Members = append(answer.Members, g.describedMember(g.members[id]))
+	for _, id := range g.MemberIDs() {
+		answer.Members = append(answer.Members, g.describedMember(g.Members.Get(id)))
 	}
 	return answer
 }
 
 func (g *Group) describedMember(m *member) kmsg.StreamsGroupDescribeResponseGroupMember {
 	one := kmsg.NewStreamsGroupDescribeResponseGroupMember()
-	one.MemberID, one.MemberEpoch = m.id, m.epoch
-	one.InstanceID, one.RackID = records.Maybe(m.instance), records.Maybe(m.rack)
-	one.ClientID, one.ClientHost = m.client.ID, m.client.Host
+	one.MemberID, one.MemberEpoch = m.ID, m.Epoch
+	one.InstanceID, one.RackID = records.Maybe(m.Instance), records.Maybe(m.Rack)
+	one.ClientID, one.ClientHost = m.ClientID, m.ClientHost
 	one.TopologyEpoch, one.ProcessID = m.topology, m.process
 	if m.endpoint != nil {
 		one.UserEndpoint = &kmsg.StreamsGroupDescribeResponseGroupMemberUserEndpoint{
@@ -118,9 +86,10 @@ func (g *Group) describedMember(m *member) kmsg.StreamsGroupDescribeResponseGrou
 		one.ClientTags = append(one.ClientTags,
 			kmsg.StreamsGroupDescribeResponseGroupMemberClientTag{Key: key, Value: m.tags[key]})
 	}
-	known := g.volatileOf(m.id)
+	known := g.Reports(m.ID)
 	one.TaskOffsets, one.TaskEndOffsets = described(known.offsets), described(known.ends)
-	one.Assignment, one.TargetAssignment = assignment(m.assigned.Plus(m.revoking)), assignment(g.target[m.id])
+	one.Assignment = assignment(m.Assigned.Plus(m.Revoking))
+	one.TargetAssignment = assignment(g.Target.Get(m.ID))
 	return one
 }
 

@@ -34,17 +34,14 @@
 // Settings.Warmups limits the concurrent warm-up tasks, and further moves wait. A task that is not running
 // moves at once.
 //
-// # Rollback
-//
-// A call changes the group at once, before its records are committed. Settle then either confirms all changes
-// since the last Settle or rolls them back. State that is not in the log is not rolled back: deadlines, and
-// the task offsets that members have reported, which the next coordinator asks for.
+// Package membership has what the group types share: static members, deadlines, and the rollback after a
+// failed write. The task offsets that members have reported are not in the log, so the next coordinator asks
+// for them.
 //
 //	file                  holds
 //	group.go              the group and the owners of its tasks
 //	member.go             members, and how a request updates them
 //	check.go              validation of requests and topologies
-//	admit.go              validation of member ids and epochs
 //	heartbeat.go          StreamsGroupHeartbeat
 //	topology.go           the topology resolved against the cluster's topics
 //	partitions.go         partition counts of internal topics
@@ -53,10 +50,9 @@
 //	reconcile.go          the next step of a member towards the target
 //	owned_tasks.go        the tasks and offsets that members report
 //	endpoints.go          endpoints for interactive queries
-//	leave.go              members that leave or are fenced; deadlines
-//	undo.go               rollback after a failed write
+//	leave.go              members that leave or are fenced; ticks
 //	record.go             the group's log records
-//	describe.go           StreamsGroupDescribe; validation of offset commits and fetches
+//	describe.go           StreamsGroupDescribe; stale offset commits
 //
 // The rules and codes are those of KIP-1071 and Kafka 4.4. Chronik is more lenient in these points. A member
 // that rejoins under its id keeps its tasks, and one that missed a response gets its assignment again. While

@@ -1,9 +1,6 @@
 package streams
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
@@ -13,20 +10,20 @@ import (
 // the partitions that its tasks read.
 func (g *Group) partitionsByEndpoint(p *plan) []kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint {
 	endpoints := []kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint{}
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		m := g.members[id]
+	for _, id := range g.MemberIDs() {
+		m := g.Members.Get(id)
 		if m.endpoint == nil {
 			continue
 		}
 		one := kmsg.NewStreamsGroupHeartbeatResponsePartitionsByUserEndpoint()
 		one.UserEndpoint = kmsg.Endpoint{Host: m.endpoint.Host, Port: m.endpoint.Port}
-		g.eachSource(p, m.assigned.Active, func(topic string, partitions []int32) {
+		g.eachSource(p, m.Assigned.Active, func(topic string, partitions []int32) {
 			one.ActivePartitions = append(one.ActivePartitions,
 				kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition{
 					Topic: topic, Partitions: partitions,
 				})
 		})
-		g.eachSource(p, m.assigned.Replicas(), func(topic string, partitions []int32) {
+		g.eachSource(p, m.Assigned.Replicas(), func(topic string, partitions []int32) {
 			one.StandbyPartitions = append(one.StandbyPartitions,
 				kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointStandbyPartition{
 					Topic: topic, Partitions: partitions,

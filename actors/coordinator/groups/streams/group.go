@@ -49,52 +49,42 @@ type Topics interface {
 
 // Group is one group. Its methods take the present time, which does not go backwards.
 //
-// Invariants: statics, active and replicas agree with members; epoch is never below targetEpoch; a group with
-// members has a topology.
+// Invariants: active and replicas agree with the members; a group with members has a topology.
 type Group struct {
-	settings *Settings
-	id       string
+	base
 	state
-	membership.Causes
-	membership.Deadlines
-	membership.Outbox
-	known      map[string]*volatileState
+	settings *Settings
+	settled  state                                    // as of the last Settle
+	active   membership.Table[records.Task, string]   // owner of each active task, until it is revoked
+	replicas membership.Table[records.Task, []string] // owners of each standby or warm-up task, likewise
+
 	delayUntil time.Time // end of the initial rebalance delay
 	assignedAt time.Time // when the last target was made
 	undone     bool      // the last target failed; only a heartbeat, not a tick, retries it
 	shutdown   string    // member that requested the application's shutdown, if any
 	endpoints  int32     // endpoint information epoch
 	latest     cachedPlan
-	undo       *state // state that Settle restores on failure; nil if unchanged
 }
 
-// state is the part of a group that is stored in the log or derived from it. The values of its maps are
-// immutable. saveUndo must precede every change.
+type (
+	base     = membership.Group[member, *member, records.Roles, reports]
+	admitted = membership.Admitted[*member]
+)
+
+// state is the rest of what is stored in the log. Its values are immutable.
 type state struct {
-	epoch       int32
-	targetEpoch int32 // EmptyEpoch before the first target: until then members have nothing
-	members     map[string]*member
-	statics     map[string]string // instance id → member id
-	target      map[string]records.Roles
-	active      map[records.Task]string   // owner of each active task, until it is revoked
-	replicas    map[records.Task][]string // owners of each standby or warm-up task, likewise
-	topology    *records.Topology
-	hash        int64             // hash of the topics at the start of the epoch
-	validated   int32             // epoch of the topology, -1 while topics are missing or wrong
-	configs     map[string]string // configs that the assignment depends on
-	dead        bool
+	topology  *records.Topology
+	hash      int64             // hash of the topics at the start of the epoch
+	validated int32             // epoch of the topology, -1 while topics are missing or wrong
+	configs   map[string]string // configs that the assignment depends on
 }
 
-// New returns an empty group.
+// New returns an empty group. Until its first target, whose epoch is above EmptyEpoch, members have nothing.
 func New(id string, settings *Settings) *Group {
-	return &Group{
-		settings: settings, id: id, Outbox: membership.Outbox{Group: id}, known: map[string]*volatileState{},
-		state: state{
-			targetEpoch: membership.EmptyEpoch, validated: -1, members: map[string]*member{},
-			statics: map[string]string{}, target: map[string]records.Roles{},
-			active: map[records.Task]string{}, replicas: map[records.Task][]string{},
-		},
-	}
+	g := &Group{settings: settings, state: state{validated: -1}}
+	g.Init(id, &groupType, membership.EmptyEpoch, g.index)
+	g.Settle(true)
+	return g
 }
 
 // SetSettings replaces the group's settings. Running deadlines are not adjusted.
@@ -103,68 +93,49 @@ func (g *Group) SetSettings(settings *Settings) { g.settings = settings }
 // State returns the state of the group.
 func (g *Group) State() State {
 	switch {
-	case g.dead:
+	case g.Removed:
 		return Dead
-	case len(g.members) == 0:
+	case g.Size() == 0:
 		return Empty
 	case g.topology == nil || g.validated != g.topology.Epoch:
 		return NotReady
-	case g.epoch > g.targetEpoch:
+	case g.GroupEpoch > g.TargetEpoch:
 		return Assigning
-	}
-	for _, m := range g.members {
-		if !m.reconciledTo(g.targetEpoch) {
-			return Reconciling
-		}
+	case !g.Reconciled():
+		return Reconciling
 	}
 	return Stable
 }
 
-// Epoch returns the epoch of the group, 0 before its first member.
-func (g *Group) Epoch() int32 { return g.epoch }
-
-// Size returns the number of members.
-func (g *Group) Size() int { return len(g.members) }
-
-// Recorded reports whether the group has records in the log, counting uncommitted ones.
-func (g *Group) Recorded() bool { return g.epoch > 0 || len(g.members) > 0 }
-
-// put stores the new state of a member.
-func (g *Group) put(m *member) {
-	g.saveUndo()
-	g.drop(m.id)
-	g.members[m.id] = m
-	if m.instance != "" {
-		g.statics[m.instance] = m.id
+// Settle confirms the changes since the last Settle if their records are committed, and rolls them back
+// otherwise.
+func (g *Group) Settle(committed bool) {
+	if failed := g.base.Settle(committed); failed {
+		g.undone = true
 	}
-	for _, t := range m.active() {
-		g.active[t] = m.id
-	}
-	for _, t := range m.replicas() {
-		g.replicas[t] = append(slices.Clone(g.replicas[t]), m.id)
-	}
+	g.active.Settle(committed)
+	g.replicas.Settle(committed)
+	membership.SettleValue(&g.state, &g.settled, committed)
 }
 
-// drop removes a member from the group and its indexes, but keeps its target assignment.
-func (g *Group) drop(id string) {
-	m := g.members[id]
-	if m == nil {
-		return
-	}
-	g.saveUndo()
-	delete(g.members, id)
-	if g.statics[m.instance] == id {
-		delete(g.statics, m.instance)
-	}
+// index adds a member to the owners of its tasks, or removes it from them.
+func (g *Group) index(m *member, present bool) {
 	for _, t := range m.active() {
-		if g.active[t] == id {
-			delete(g.active, t)
+		if present {
+			g.active.Set(t, m.ID)
+		} else if g.active.Get(t) == m.ID {
+			g.active.Delete(t)
 		}
 	}
 	for _, t := range m.replicas() {
-		left := slices.DeleteFunc(slices.Clone(g.replicas[t]), func(one string) bool { return one == id })
-		if g.replicas[t] = left; len(left) == 0 {
-			delete(g.replicas, t)
+		owners := slices.DeleteFunc(slices.Clone(g.replicas.Get(t)), func(id string) bool { return id == m.ID })
+		if present {
+			owners = append(owners, m.ID)
+		}
+		if len(owners) > 0 {
+			g.replicas.Set(t, owners)
+		} else {
+			g.replicas.Delete(t)
 		}
 	}
 }
@@ -172,19 +143,19 @@ func (g *Group) drop(id string) {
 // mayActivate reports whether a task may become active on a member: it is active on no other member, and no
 // other thread of the same process has a replica.
 func (g *Group) mayActivate(m *member, t records.Task) bool {
-	owner, owned := g.active[t]
-	return (!owned || owner == m.id) && !g.siblingHasReplica(m, t)
+	owner, owned := g.active.Lookup(t)
+	return (!owned || owner == m.ID) && !g.siblingHasReplica(m, t)
 }
 
 // mayReplicate reports whether a member may have a task as a standby or warm-up task: no other thread of its
 // process has the task.
 func (g *Group) mayReplicate(m *member, t records.Task) bool {
-	owner := g.members[g.active[t]]
-	return (owner == nil || owner.id == m.id || owner.process != m.process) && !g.siblingHasReplica(m, t)
+	owner := g.Members.Get(g.active.Get(t))
+	return (owner == nil || owner.ID == m.ID || owner.process != m.process) && !g.siblingHasReplica(m, t)
 }
 
 func (g *Group) siblingHasReplica(m *member, t records.Task) bool {
-	return slices.ContainsFunc(g.replicas[t], func(id string) bool {
-		return id != m.id && g.members[id].process == m.process
+	return slices.ContainsFunc(g.replicas.Get(t), func(id string) bool {
+		return id != m.ID && g.Members.Get(id).process == m.process
 	})
 }

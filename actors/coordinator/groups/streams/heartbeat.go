@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -29,7 +30,10 @@ func (g *Group) Heartbeat(now time.Time, who classic.Client, r *kmsg.StreamsGrou
 	if r.MemberEpoch < 0 {
 		return g.leaveByHeartbeat(r)
 	}
-	from, err := g.admit(r)
+	owned := ownedBy(r)
+	from, err := g.Admit(r.MemberID, r.InstanceID, r.MemberEpoch, g.settings.MaxSize, func(m *member) bool {
+		return owned != nil && owned.Minus(m.Assigned.Plus(m.Revoking)).Empty()
+	})
 	if err != nil {
 		return Refused(err)
 	}
@@ -38,24 +42,24 @@ func (g *Group) Heartbeat(now time.Time, who classic.Client, r *kmsg.StreamsGrou
 		return Refused(err)
 	}
 	p, err := g.planFor(topology, topics)
-	owned := ownedBy(r)
 	if err == nil {
 		err = p.checkTasks(owned)
 	}
 	if err != nil {
 		return Refused(err)
 	}
-	if g.needsFullReport(r, from.m) {
-		g.renewSession(now, from.m.id)
+	if g.needsFullReport(r, from.Member) {
+		g.RenewSession(now, from.Member, g.settings.Session)
 		return Refused(protocol.Errorf(protocol.CoordinatorLoadInProgress,
-			"The coordinator does not know yet what member %s has.", from.m.id))
+			"The coordinator does not know yet what member %s has.", from.Member.ID))
 	}
-	m := g.advance(now, from, from.m.withRequest(r, who), topology, r, p)
+	m := g.advance(now, from, from.Member.withRequest(r, who), topology, r, p)
 	if r.ShutdownApplication && g.shutdown == "" {
-		g.shutdown = m.id
+		g.shutdown = m.ID
 	}
-	g.renewSession(now, m.id)
-	g.watchRevocation(now, from.m, m)
+	g.RenewSession(now, m, g.settings.Session)
+	awaited := m.State == membership.Unrevoked || len(g.unacknowledged(m)) > 0
+	g.WatchRevocation(now, from.Member, m, awaited)
 	return g.answer(now, from, m, r, p)
 }
 
@@ -72,15 +76,15 @@ func (g *Group) topologyWith(r *kmsg.StreamsGroupHeartbeatRequest) (*records.Top
 	switch {
 	case r.Topology == nil && g.topology == nil:
 		return nil, protocol.Errorf(protocol.UnknownMemberID,
-			"Group %s has no topology; its members have to join again.", g.id)
-	case r.Topology == nil || g.topology != nil && r.Topology.Epoch < g.topology.Epoch && len(g.members) > 0:
+			"Group %s has no topology; its members have to join again.", g.ID)
+	case r.Topology == nil || g.topology != nil && r.Topology.Epoch < g.topology.Epoch && g.Size() > 0:
 		return g.topology, nil
 	}
 	joins := inOrder(r.Topology)
 	switch {
 	case g.topology != nil && same(joins, g.topology):
 		return g.topology, nil
-	case len(g.members) > 0:
+	case g.Size() > 0:
 		return nil, protocol.Errorf(protocol.InvalidRequest, "Topology updates are not supported yet.")
 	}
 	return joins, nil
@@ -94,19 +98,19 @@ func same(a, b *records.Topology) bool {
 func (g *Group) answer(now time.Time, from admitted, m *member, r *kmsg.StreamsGroupHeartbeatRequest, p *plan,
 ) *Answer {
 	response := kmsg.NewPtrStreamsGroupHeartbeatResponse()
-	response.MemberID, response.MemberEpoch = m.id, m.epoch
+	response.MemberID, response.MemberEpoch = m.ID, m.Epoch
 	response.HeartbeatIntervalMillis = int32(g.interval(now, m, p).Milliseconds())
 	response.TaskOffsetIntervalMillis = int32(g.settings.OffsetsEvery.Milliseconds())
 	response.AcceptableRecoveryLag = g.settings.AcceptableLag
 	response.AcceptableRecoveryLagLegacy = int32(min(g.settings.AcceptableLag, math.MaxInt32))
-	changed := !m.assigned.Equal(from.m.assigned)
+	changed := !m.Assigned.Equal(from.Member.Assigned)
 	owned := ownedBy(r)
-	if r.MemberEpoch == 0 || from.missed || changed || owned != nil && !owned.Equal(m.assigned) {
-		response.ActiveTasks = taskIDs(m.assigned.Active)
-		response.StandbyTasks = taskIDs(m.assigned.Standby)
-		response.WarmupTasks = taskIDs(m.assigned.Warmup)
+	if r.MemberEpoch == 0 || from.Missed || changed || owned != nil && !owned.Equal(m.Assigned) {
+		response.ActiveTasks = taskIDs(m.Assigned.Active)
+		response.StandbyTasks = taskIDs(m.Assigned.Standby)
+		response.WarmupTasks = taskIDs(m.Assigned.Warmup)
 	}
-	if !m.hasEndpointOf(from.m) || m.endpoint != nil && changed {
+	if !m.hasEndpointOf(from.Member) || m.endpoint != nil && changed {
 		g.endpoints++
 	}
 	response.EndpointInformationEpoch = g.endpoints
@@ -126,7 +130,7 @@ func (g *Group) interval(now time.Time, m *member, p *plan) time.Duration {
 	if p.problem != nil && p.problem.StatusCode == missingSources {
 		return g.settings.Heartbeat
 	}
-	if g.epoch > g.targetEpoch && m.assigned.Empty() {
+	if g.GroupEpoch > g.TargetEpoch && m.Assigned.Empty() {
 		return min(g.assignmentDelay(now)+time.Millisecond, g.settings.Heartbeat)
 	}
 	return g.settings.Heartbeat
@@ -146,7 +150,7 @@ func (g *Group) statuses(now time.Time, m *member, version int16, p *plan,
 		tell(staleTopology, "The member's topology epoch %d is behind the group's topology epoch %d.",
 			m.topology, g.topology.Epoch)
 	}
-	if g.epoch > g.targetEpoch && m.assigned.Empty() && g.assignmentDelay(now) > 0 {
+	if g.GroupEpoch > g.TargetEpoch && m.Assigned.Empty() && g.assignmentDelay(now) > 0 {
 		tell(assignmentDelayed, "Assignment delayed, so that further members can join.")
 	}
 	if p.problem != nil {

@@ -1,25 +1,22 @@
 package streams
 
 import (
-	"time"
-
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
-	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // reconcile moves a member one step towards its target assignment. owned holds the tasks that it reports, and
 // is nil if the heartbeat omits them.
 func (g *Group) reconcile(m *member, owned *records.Roles) *member {
 	switch {
-	case m.reconciledTo(g.targetEpoch):
+	case m.ReconciledTo(g.TargetEpoch):
 		return m
-	case m.state == membership.Unrevoked && !released(m.revoking, owned):
+	case m.State == membership.Unrevoked && !released(m.Revoking, owned):
 		return m // The revocation is not complete.
-	case m.state == membership.Unrevoked:
-		return g.step(m, m.epoch+1, owned)
+	case m.State == membership.Unrevoked:
+		return g.step(m, m.Epoch+1, owned)
 	}
-	return g.step(m, m.epoch, owned)
+	return g.step(m, m.Epoch, owned)
 }
 
 // released reports whether a member has reported that it has none of the tasks any more.
@@ -41,7 +38,7 @@ func (g *Group) step(m *member, epoch int32, owned *records.Roles) *member {
 	if len(g.unacknowledged(m)) > 0 {
 		return m.withoutRevocation()
 	}
-	target, has := g.target[m.id], m.assigned
+	target, has := g.Target.Get(m.ID), m.Assigned
 	had := has.All()
 	promoted := target.Active.Minus(has.Active)
 	kept := records.Roles{
@@ -67,35 +64,13 @@ func (g *Group) step(m *member, epoch int32, owned *records.Roles) *member {
 	if !next.Equal(target) {
 		state = membership.Unreleased
 	}
-	return m.withAssignment(g.targetEpoch, state, next, records.Roles{})
+	return m.withAssignment(g.TargetEpoch, state, next, records.Roles{})
 }
 
 // withoutRevocation returns the member with no pending revocation.
 func (m *member) withoutRevocation() *member {
-	if m.state != membership.Unrevoked {
+	if m.State != membership.Unrevoked {
 		return m
 	}
-	return m.withAssignment(m.epoch, membership.Stable, m.assigned, records.Roles{})
-}
-
-// watchRevocation starts or cancels a member's rebalance timeout. The timeout runs while the member has to
-// revoke tasks, or has to acknowledge tasks before they can be revoked.
-func (g *Group) watchRevocation(now time.Time, before, m *member) {
-	known := g.volatileOf(m.id)
-	switch {
-	case m.state != membership.Unrevoked && len(g.unacknowledged(m)) == 0:
-		known.rebalance = time.Time{}
-	case known.rebalance.IsZero() || !m.sameAssignment(before):
-		known.rebalance = g.SetDeadline(now.Add(m.rebalance))
-	}
-}
-
-// Awaited returns the members that have yet to revoke tasks.
-func (g *Group) Awaited() (awaited []evidence.Member) {
-	for _, m := range g.members {
-		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
-			awaited = append(awaited, m.identify())
-		}
-	}
-	return awaited
+	return m.withAssignment(m.Epoch, membership.Stable, m.Assigned, records.Roles{})
 }

@@ -337,7 +337,7 @@ func (p *player) shownRecord(one batch.Record) string {
 
 // state is the state of the group, and when it has something to do.
 func (p *player) state() string {
-	members := slices.Sorted(maps.Keys(p.group.members))
+	members := p.group.MemberIDs()
 	line := fmt.Sprintf("%v epoch=%d %v", p.group.State(), p.group.Epoch(), members)
 	if next := p.group.Next(); !next.IsZero() {
 		line += fmt.Sprint(" next=", next.Sub(time.Unix(1000, 0)))

@@ -24,64 +24,33 @@ import (
 func (g *Group) advance(now time.Time, from admitted, next *member, topology *records.Topology,
 	r *kmsg.StreamsGroupHeartbeatRequest, p *plan,
 ) *member {
-	if len(g.members) == 0 {
+	if g.Size() == 0 {
 		g.delayUntil, g.shutdown = now.Add(g.settings.Delay), ""
 	}
-	if from.replaces != nil {
-		g.replace(from.replaces, from.m)
-	}
-	if from.isNew {
-		g.known[next.id] = &volatileState{}
-	}
-	if from.isNew || !next.sameMetadata(from.m) {
-		g.put(next)
-		g.Write(records.StreamsMemberKind, next.id, records.StreamsMemberValue(next.record()))
-	}
+	g.Update(from, next, !next.sameMetadata(from.Member))
 	if topology != g.topology {
-		g.saveUndo()
 		g.topology = topology
 		g.Write(records.StreamsTopologyKind, "", records.StreamsTopologyValue(topology))
 	}
 	g.recordOwned(r, next)
-	joins := from.isNew && from.replaces == nil
+	joins := from.IsNew && from.Replaces == nil
 	if joins {
-		g.NoteCause(g.epoch, next.identify(), evidence.Joined, nil)
-	} else if !next.sameAssignorInput(from.m) {
-		g.NoteCause(g.epoch, next.identify(), evidence.Rejoined, nil)
+		g.NoteCause(g.GroupEpoch, next.Identify(), evidence.Joined, nil)
+	} else if !next.sameAssignorInput(from.Member) {
+		g.NoteCause(g.GroupEpoch, next.Identify(), evidence.Rejoined, nil)
 	}
-	g.refresh(p, joins || !next.sameAssignorInput(from.m) || g.warmedUp(next))
+	g.refresh(p, joins || !next.sameAssignorInput(from.Member) || g.warmedUp(next))
 	g.undone = false
 	g.maybeUpdateTarget(now, p)
 	m := next
-	if !from.missed {
+	if !from.Missed {
 		m = g.reconcile(next, ownedBy(r))
 	}
 	if r.MemberEpoch == 0 {
-		g.volatileOf(m.id).acked = nil
+		g.Reports(m.ID).acked = nil
 	}
-	if !m.sameAssignment(next) || from.isNew {
-		g.put(m)
-		g.Write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(m.current()))
-	}
+	g.UpdateAssignment(next, m, from.IsNew)
 	return m
-}
-
-// replace replaces a static member with its successor, which takes over its target assignment.
-func (g *Group) replace(old, next *member) {
-	target := g.target[old.id]
-	g.erase(old)
-	g.put(next)
-	g.target[next.id] = target
-	g.Write(records.StreamsTargetKind, next.id, records.StreamsTargetValue(target))
-}
-
-// erase removes a member with all its records.
-func (g *Group) erase(m *member) {
-	g.drop(m.id)
-	delete(g.target, m.id)
-	g.Write(records.StreamsCurrentKind, m.id, nil)
-	g.Write(records.StreamsTargetKind, m.id, nil)
-	g.Write(records.StreamsMemberKind, m.id, nil)
 }
 
 // refresh begins the next epoch if bump is set, or if the topics of the topology or the configs have changed.
@@ -94,15 +63,14 @@ func (g *Group) refresh(p *plan, bump bool) {
 	if !bump && p.hash == g.hash && validated == g.validated && maps.Equal(configs, g.configs) {
 		return
 	}
-	g.saveUndo()
-	g.epoch = max(g.epoch, membership.EmptyEpoch) + 1
+	g.GroupEpoch = max(g.GroupEpoch, membership.EmptyEpoch) + 1
 	g.hash, g.validated, g.configs = p.hash, validated, configs
 	g.writeEpoch()
 }
 
 func (g *Group) writeEpoch() {
 	g.Write(records.StreamsEpochKind, "", records.StreamsEpochValue(&records.StreamsEpoch{
-		Epoch: g.epoch, Hash: g.hash, Validated: g.validated, Configs: g.configs,
+		Epoch: g.GroupEpoch, Hash: g.hash, Validated: g.validated, Configs: g.configs,
 	}))
 }
 
@@ -126,24 +94,16 @@ func (g *Group) assignmentDelay(now time.Time) time.Duration {
 
 // maybeUpdateTarget computes the target assignment for the current group epoch if it is missing and due.
 func (g *Group) maybeUpdateTarget(now time.Time, p *plan) {
-	if g.epoch <= g.targetEpoch || len(g.members) == 0 || g.assignmentDelay(now) > 0 {
+	if g.GroupEpoch <= g.TargetEpoch || g.Size() == 0 || g.assignmentDelay(now) > 0 {
 		return
 	}
-	g.saveUndo()
 	target := map[string]records.Roles{} // stays empty while topics are missing
 	if p.tasks != nil {
 		target = g.staged(sticky.Assign(g.assignorInput(p)))
 	}
-	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		before, known := g.target[id]
-		if known && before.Equal(target[id]) {
-			continue
-		}
-		g.target[id] = target[id]
-		g.Write(records.StreamsTargetKind, id, records.StreamsTargetValue(target[id]))
-	}
-	g.targetEpoch, g.assignedAt = g.epoch, now
-	g.Write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.epoch, now.UnixMilli()))
+	g.UpdateTarget(target)
+	g.assignedAt = now
+	g.Write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.GroupEpoch, now.UnixMilli()))
 }
 
 // assignorInput returns the group as input for the sticky assignor.
@@ -155,10 +115,10 @@ func (g *Group) assignorInput(p *plan) sticky.Group {
 			Subtopology: s.SubtopologyID, Tasks: p.tasks[s.SubtopologyID], Stateful: len(s.StateChangelogTopics) > 0,
 		})
 	}
-	for id, m := range g.members {
-		one := sticky.Member{ID: id, Process: m.process, Tags: m.tags, Previous: g.target[id]}
-		one.TaskOffsets = maps.Clone(g.volatileOf(id).offsets)
-		for _, t := range m.assigned.Replicas() {
+	for id, m := range g.Members.All() {
+		one := sticky.Member{ID: id, Process: m.process, Tags: m.tags, Previous: g.Target.Get(id)}
+		one.TaskOffsets = maps.Clone(g.Reports(id).offsets)
+		for _, t := range m.Assigned.Replicas() {
 			if one.TaskOffsets == nil {
 				one.TaskOffsets = map[records.Task]int64{}
 			}

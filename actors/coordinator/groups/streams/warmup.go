@@ -21,9 +21,9 @@ func (g *Group) staged(wanted map[string]records.Roles) map[string]records.Roles
 	}
 	var waiting []transfer
 	for _, id := range slices.Sorted(maps.Keys(wanted)) {
-		to := g.members[id]
+		to := g.Members.Get(id)
 		for _, t := range wanted[id].Active {
-			if from := g.members[g.active[t]]; from != nil && g.needsWarmup(t, from, to) {
+			if from := g.Members.Get(g.active.Get(t)); from != nil && g.needsWarmup(t, from, to) {
 				waiting = append(waiting, transfer{t, from, to})
 			}
 		}
@@ -33,23 +33,23 @@ func (g *Group) staged(wanted map[string]records.Roles) map[string]records.Roles
 	for number, one := range waiting {
 		only := records.Tasks{one.task}
 		for id, has := range wanted {
-			if process := g.members[id].process; process == one.from.process || process == one.to.process {
+			if process := g.Members.Get(id).process; process == one.from.process || process == one.to.process {
 				has.Standby = has.Standby.Minus(only)
 				wanted[id] = has
 			}
 		}
-		from, to := wanted[one.from.id], wanted[one.to.id]
+		from, to := wanted[one.from.ID], wanted[one.to.ID]
 		from.Active, to.Active = from.Active.Plus(only), to.Active.Minus(only)
 		if number < g.settings.Warmups {
 			to.Warmup = to.Warmup.Plus(only)
 		}
-		wanted[one.from.id], wanted[one.to.id] = from, to
+		wanted[one.from.ID], wanted[one.to.ID] = from, to
 	}
 	return wanted
 }
 
 func begun(one transfer) int {
-	if one.to.assigned.Replicas().Has(one.task) {
+	if one.to.Assigned.Replicas().Has(one.task) {
 		return 1
 	}
 	return 0
@@ -59,10 +59,10 @@ func begun(one transfer) int {
 // revoked, and the process of its next owner has no caught-up replica. It is false if the next owner's client
 // does not report task offsets.
 func (g *Group) needsWarmup(t records.Task, from, to *member) bool {
-	if !g.stateful(t.Subtopology) || !from.assigned.Active.Has(t) || from.process == to.process {
+	if !g.stateful(t.Subtopology) || !from.Assigned.Active.Has(t) || from.process == to.process {
 		return false
 	}
-	return !g.volatileOf(to.id).noOffsets && !g.hasCaughtUpReplica(to.process, t)
+	return !g.Reports(to.ID).noOffsets && !g.hasCaughtUpReplica(to.process, t)
 }
 
 func (g *Group) stateful(subtopology string) bool {
@@ -76,17 +76,17 @@ func (g *Group) stateful(subtopology string) bool {
 
 // hasCaughtUpReplica reports whether a process has a replica of a task within the acceptable recovery lag.
 func (g *Group) hasCaughtUpReplica(process string, t records.Task) bool {
-	return slices.ContainsFunc(g.replicas[t], func(id string) bool {
-		return g.members[id].process == process && g.volatileOf(id).upToDate(t, g.settings.AcceptableLag)
+	return slices.ContainsFunc(g.replicas.Get(t), func(id string) bool {
+		return g.Members.Get(id).process == process && g.Reports(id).upToDate(t, g.settings.AcceptableLag)
 	})
 }
 
 // warmedUp reports whether a member has a warm-up task that has caught up, so that the active task can move.
 func (g *Group) warmedUp(m *member) bool {
-	if g.epoch > g.targetEpoch {
+	if g.GroupEpoch > g.TargetEpoch {
 		return false // The pending target assignment will take it into account.
 	}
-	return slices.ContainsFunc(m.assigned.Warmup, func(t records.Task) bool {
-		return g.target[m.id].Warmup.Has(t) && g.volatileOf(m.id).upToDate(t, g.settings.AcceptableLag)
+	return slices.ContainsFunc(m.Assigned.Warmup, func(t records.Task) bool {
+		return g.Target.Get(m.ID).Warmup.Has(t) && g.Reports(m.ID).upToDate(t, g.settings.AcceptableLag)
 	})
 }
