@@ -78,8 +78,8 @@ func AddCommit(r *kmsg.OffsetCommitRequest, topic Topic, partition int32, offset
 	return entry
 }
 
-// AddShareStart sets a start offset of a share group.
-func AddShareStart(r *kmsg.AlterShareGroupOffsetsRequest, topic string, partition int32, offset int64) {
+// addShareStart sets a start offset of a share group.
+func addShareStart(r *kmsg.AlterShareGroupOffsetsRequest, topic string, partition int32, offset int64) {
 	if len(r.Topics) == 0 || last(r.Topics).Topic != topic {
 		r.Topics = append(r.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: topic})
 	}

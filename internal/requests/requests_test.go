@@ -15,7 +15,7 @@ func TestConsecutivePartitionsShareTheEntryOfTheirTopic(t *testing.T) {
 		AddListed(list, name, partition, LogStart)
 		AddFetched(fetch, Topic{ID: [16]byte{name[0]}}, partition, 7, 100)
 		AddCommit(commit, Topic{Name: name}, partition, 7, nil)
-		AddShareStart(shares, name, partition, 7)
+		addShareStart(shares, name, partition, 7)
 	}
 	topics := fmt.Sprint(len(list.Topics), len(fetch.Topics), len(commit.Topics), len(shares.Topics))
 	if topics != "3 3 3 3" {

@@ -10,13 +10,13 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
 const (
-	listGroupsVersion  = 5
-	offsetFetchVersion = 9
-	shareType          = "share"
+	listGroupsVersion = 5
+	shareType         = "share"
 )
 
 // groupScan collects the committed offsets of all groups.
@@ -91,11 +91,8 @@ func (c *groupScan) list(ctx context.Context, shares map[string]bool) (complete 
 
 // fill fetches the offsets of a group. If the response is incomplete, the previous backup supplies the rest.
 func (c *groupScan) fill(ctx context.Context, group *manifest.Group) {
-	name, fetch := string(group.Name), c.committed
-	if group.Share {
-		fetch = c.shared
-	}
-	positions, complete := fetch(ctx, c.Env.Coordinator(image.OffsetsTopic, name), name)
+	name := string(group.Name)
+	positions, complete := c.fetch(ctx, name, group.Share)
 	if before := c.before[name]; !complete && before != nil {
 		positions = append(positions, before.Positions...)
 	}
@@ -115,52 +112,27 @@ func firstOfEach(positions []manifest.Position) []manifest.Position {
 	return slices.CompactFunc(positions, func(a, b manifest.Position) bool { return order(a, b) == 0 })
 }
 
-// committed returns the positions of a consumer group.
-func (c *groupScan) committed(ctx context.Context, coordinator int32, name string,
+// fetch returns the committed offsets of a consumer group, or the start offsets of a share group.
+func (c *groupScan) fetch(ctx context.Context, name string, share bool,
 ) (positions []manifest.Position, complete bool) {
-	wanted := kmsg.NewOffsetFetchRequestGroup()
-	wanted.Group = name
-	r := &kmsg.OffsetFetchRequest{Version: offsetFetchVersion, Groups: []kmsg.OffsetFetchRequestGroup{wanted}}
-	response, err := ask[*kmsg.OffsetFetchResponse](ctx, c.Node, coordinator, r)
-	if err != nil || len(response.Groups) != 1 {
+	coordinator := c.Env.Coordinator(image.OffsetsTopic, name)
+	response, err := ask[kmsg.Response](ctx, c.Node, coordinator, requests.FetchOffsets(share, false, name))
+	groups := requests.FetchedOffsets(response, name)
+	if err != nil || len(groups) != 1 {
 		return nil, false
 	}
-	complete = isFinal(response.Groups[0].ErrorCode)
-	for _, answer := range response.Groups[0].Topics {
-		topic := c.image.Topic(answer.Topic)
-		for _, p := range answer.Partitions {
-			complete = complete && isFinal(p.ErrorCode)
-			if topic == nil || p.ErrorCode != 0 || p.Offset < 0 {
-				continue
-			}
-			one := manifest.Position{Topic: manifest.TopicID(topic.ID), Partition: p.Partition, Offset: p.Offset}
-			if p.Metadata != nil {
-				one.Metadata = []byte(*p.Metadata)
-			}
-			positions = append(positions, one)
+	complete = isFinal(groups[0].ErrorCode)
+	for _, p := range groups[0].Offsets {
+		complete = complete && (p.ErrorCode == 0 || !share && isFinal(p.ErrorCode))
+		one := manifest.Position{Topic: p.Topic.ID, Partition: p.Partition, Offset: p.Offset}
+		if topic := c.image.Topic(p.Topic.Name); !share && topic != nil {
+			one.Topic = manifest.TopicID(topic.ID)
 		}
-	}
-	return positions, complete
-}
-
-// shared returns the share-partition start offsets of a share group.
-func (c *groupScan) shared(ctx context.Context, coordinator int32, name string,
-) (positions []manifest.Position, complete bool) {
-	r := &kmsg.DescribeShareGroupOffsetsRequest{
-		Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: name}},
-	}
-	response, err := ask[*kmsg.DescribeShareGroupOffsetsResponse](ctx, c.Node, coordinator, r)
-	if err != nil || len(response.Groups) != 1 {
-		return nil, false
-	}
-	complete = isFinal(response.Groups[0].ErrorCode)
-	for _, topic := range response.Groups[0].Topics {
-		for _, p := range topic.Partitions {
-			complete = complete && p.ErrorCode == 0
-			if p.ErrorCode == 0 && p.StartOffset >= 0 {
-				positions = append(positions,
-					manifest.Position{Topic: topic.TopicID, Partition: p.Partition, Offset: p.StartOffset})
-			}
+		if p.Metadata != nil {
+			one.Metadata = []byte(*p.Metadata)
+		}
+		if p.ErrorCode == 0 && p.Offset >= 0 { // The caller drops the positions in unknown topics.
+			positions = append(positions, one)
 		}
 	}
 	return positions, complete

@@ -19,16 +19,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-const (
-	findCoordinatorVersion = 3
-	offsetCommitVersion    = 8
-)
-
-// groupOffset is a position in a topic of the restored cluster.
-type groupOffset struct {
-	manifest.Position
-	topic string
-}
+const findCoordinatorVersion = 3
 
 // errHasMembers says why a group takes no positions.
 var errHasMembers = errors.New("it has members already")
@@ -77,7 +68,7 @@ func (r *restore) commitAll(ctx context.Context, share bool) error {
 // clamped clamps group offsets to the restored range of their partitions, and counts those that it changed.
 func clamped(
 	positions []manifest.Position, topics map[manifest.TopicID]*Topic,
-) (all []groupOffset, moved int) {
+) (all []requests.GroupOffset, moved int) {
 	for _, one := range positions {
 		topic := topics[one.Topic]
 		if topic == nil || one.Partition < 0 || int(one.Partition) >= len(topic.Partitions) {
@@ -88,8 +79,11 @@ func clamped(
 			one.Offset = offset
 			moved++
 		}
-		one.Metadata = withTopicID(one.Metadata, one.Topic, topic.ID)
-		all = append(all, groupOffset{one, topic.Name})
+		all = append(all, requests.GroupOffset{
+			Topic: requests.Topic{Name: topic.Name}, Partition: one.Partition, Offset: one.Offset,
+			Metadata:    new(string(withTopicID(one.Metadata, one.Topic, topic.ID))),
+			LeaderEpoch: -1, // Those of the old cluster mean nothing here.
+		})
 	}
 	return all, moved
 }
@@ -104,16 +98,13 @@ func withTopicID(metadata []byte, former, current manifest.TopicID) []byte {
 // commit commits offsets, and retries until the group has a coordinator. The result refused is a permanent
 // rejection, which repeating the restore would not fix.
 func (r *restore) commit(
-	ctx context.Context, group *manifest.Group, batch []groupOffset,
+	ctx context.Context, group *manifest.Group, batch []requests.GroupOffset,
 ) (refused, err error) {
-	name, send := string(group.Name), r.commitOffsets
-	if group.Share {
-		send = r.alterShares
-	}
+	name := string(group.Name)
 	for wait := (retrier{limit: stallTimeout}); ; {
 		coordinator, err := r.findCoordinator(ctx, name)
 		if err == nil {
-			err = send(ctx, coordinator, name, batch)
+			err = r.commitOffsets(ctx, coordinator, requests.CommitOffsets(name, group.Share, batch))
 		}
 		switch protocol.CodeOf(err) {
 		case protocol.None:
@@ -151,41 +142,7 @@ func (n *Node) findCoordinator(ctx context.Context, group string) (int32, error)
 	return response.NodeID, kafkaclient.ErrorOf(response.ErrorCode, nil)
 }
 
-// commitOffsets names no leader epochs: those of the old cluster mean nothing here.
-func (n *Node) commitOffsets(
-	ctx context.Context, coordinator int32, group string, batch []groupOffset,
-) error {
-	r := kmsg.NewPtrOffsetCommitRequest()
-	r.Version, r.Group = offsetCommitVersion, group
-	for _, at := range batch {
-		requests.AddCommit(r, requests.Topic{Name: at.topic}, at.Partition, at.Offset, new(string(at.Metadata)))
-	}
-	response, err := ask[*kmsg.OffsetCommitResponse](ctx, n, coordinator, r)
-	if err != nil {
-		return err
-	}
-	for _, topic := range response.Topics {
-		for _, p := range topic.Partitions {
-			err = cmp.Or(err, kafkaclient.ErrorOf(p.ErrorCode, nil))
-		}
-	}
-	return err
-}
-
-func (n *Node) alterShares(ctx context.Context, coordinator int32, group string, batch []groupOffset) error {
-	r := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
-	for _, at := range batch {
-		requests.AddShareStart(r, at.topic, at.Partition, at.Offset)
-	}
-	response, err := ask[*kmsg.AlterShareGroupOffsetsResponse](ctx, n, coordinator, r)
-	if err != nil {
-		return err
-	}
-	err = kafkaclient.ErrorOf(response.ErrorCode, nil)
-	for _, topic := range response.Topics {
-		for _, p := range topic.Partitions {
-			err = cmp.Or(err, kafkaclient.ErrorOf(p.ErrorCode, nil))
-		}
-	}
-	return err
+func (n *Node) commitOffsets(ctx context.Context, coordinator int32, r kmsg.Request) error {
+	response, err := ask[kmsg.Response](ctx, n, coordinator, r)
+	return cmp.Or(err, kafkaclient.ErrorOf(requests.CommitErrorCode(response), nil))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -41,7 +42,6 @@ type Groups map[string]*Group
 // The versions of requests to the brokers of this cluster.
 const (
 	listGroupsVersion      = 5
-	offsetFetchVersion     = 9
 	findCoordinatorVersion = 3
 )
 
@@ -103,18 +103,11 @@ func (g Groups) batches() (all [][]*Group) {
 }
 
 func offsetsRequest(batch []*Group, stable bool) kmsg.Request {
-	shares, consumers := new(kmsg.DescribeShareGroupOffsetsRequest), kmsg.NewPtrOffsetFetchRequest()
-	consumers.Version, consumers.RequireStable = offsetFetchVersion, stable
+	var names []string
 	for _, group := range batch {
-		asked := kmsg.NewOffsetFetchRequestGroup()
-		asked.Group = group.Name
-		consumers.Groups = append(consumers.Groups, asked)
-		shares.Groups = append(shares.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: group.Name})
+		names = append(names, group.Name)
 	}
-	if batch[0].Share {
-		return shares
-	}
-	return consumers
+	return requests.FetchOffsets(batch[0].Share, stable, names...)
 }
 
 // takeOffsets fills in the groups of a batch from the outcome of its request.
@@ -122,56 +115,30 @@ func (g Groups) takeOffsets(batch []*Group, response kmsg.Response, err error) {
 	for _, group := range batch {
 		group.Offsets, group.Err = map[Place]Committed{}, cmp.Or(err, errNotInResponse)
 	}
-	switch r := response.(type) {
-	case *kmsg.OffsetFetchResponse:
-		for _, answer := range r.Groups {
-			group := g.answered(answer.Group, answer.ErrorCode)
-			for _, topic := range answer.Topics {
-				for _, p := range topic.Partitions {
-					group.add(Place{topic.Topic, p.Partition}, p.ErrorCode, p.Offset, p.LeaderEpoch, p.Metadata)
-				}
-			}
+	for _, answer := range requests.FetchedOffsets(response, batch[0].Name) {
+		group := g[answer.Group]
+		if group == nil || group.Offsets == nil {
+			continue
 		}
-		if r.Version < 8 {
-			group := g.answered(batch[0].Name, r.ErrorCode)
-			for _, topic := range r.Topics {
-				for _, p := range topic.Partitions {
-					group.add(Place{topic.Topic, p.Partition}, p.ErrorCode, p.Offset, p.LeaderEpoch, p.Metadata)
-				}
-			}
+		// A group that does not exist has no offsets.
+		if group.Err = nil; protocol.Code(answer.ErrorCode) != protocol.GroupIDNotFound {
+			group.Err = kafkaclient.ErrorOf(answer.ErrorCode, nil)
 		}
-	case *kmsg.DescribeShareGroupOffsetsResponse:
-		for _, answer := range r.Groups {
-			group := g.answered(answer.GroupID, answer.ErrorCode)
-			for _, topic := range answer.Topics {
-				for _, p := range topic.Partitions {
-					group.add(Place{topic.Topic, p.Partition}, p.ErrorCode, p.StartOffset, -1, nil)
-				}
-			}
+		for _, p := range answer.Offsets {
+			group.add(p)
 		}
 	}
 }
 
-// answered returns the group of a response. One that does not exist has no offsets.
-func (g Groups) answered(name string, code int16) *Group {
-	group := g[name]
-	if group == nil || group.Offsets == nil {
-		return &Group{Offsets: map[Place]Committed{}}
-	}
-	if group.Err = nil; protocol.Code(code) != protocol.GroupIDNotFound {
-		group.Err = kafkaclient.ErrorOf(code, nil)
-	}
-	return group
-}
-
-func (g *Group) add(place Place, code int16, offset int64, epoch int32, metadata *string) {
-	if protocol.Code(code) == protocol.UnstableOffsetCommit {
+func (g *Group) add(p requests.GroupOffset) {
+	place := Place{p.Topic.Name, p.Partition}
+	if protocol.Code(p.ErrorCode) == protocol.UnstableOffsetCommit {
 		g.Unstable = append(g.Unstable, place)
 		return
 	}
-	g.Err = cmp.Or(g.Err, kafkaclient.ErrorOf(code, nil))
-	if code == 0 && offset >= 0 {
-		g.Offsets[place] = Committed{offset, epoch, *cmp.Or(metadata, new(""))}
+	g.Err = cmp.Or(g.Err, kafkaclient.ErrorOf(p.ErrorCode, nil))
+	if p.ErrorCode == 0 && p.Offset >= 0 {
+		g.Offsets[place] = Committed{p.Offset, p.LeaderEpoch, *cmp.Or(p.Metadata, new(""))}
 	}
 }
 
@@ -181,7 +148,7 @@ func (s Source) Fetch(groups Groups, stable bool) steps.Step {
 	return steps.Each(groups.batches(), Parallel, func(c *kit.Context, batch []*Group, done steps.Done) {
 		call := kafkaclient.Call{Address: batch[0].coordinator, Request: offsetsRequest(batch, stable)}
 		if !batch[0].Share {
-			call.Lowest, call.Highest = 8, offsetFetchVersion
+			call.Lowest, call.Highest = 8, requests.OffsetFetchVersion
 		}
 		Send(c, s, call, func(c *kit.Context, response kmsg.Response, err error) {
 			if protocol.CodeOf(err) == protocol.UnsupportedVersion && !batch[0].Share {

@@ -19,10 +19,9 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
-
-const offsetCommitVersion = 8
 
 // shareStart names the start offset of a share group in a partition.
 type shareStart struct {
@@ -218,25 +217,10 @@ func deletionOf(change groupChange) *kmsg.OffsetDeleteRequest {
 
 // errorIn returns the first error in the response of a coordinator, which may be nil.
 func errorIn(response kmsg.Response) error {
-	var code int16
-	switch r := response.(type) {
-	case *kmsg.OffsetCommitResponse:
-		for _, topic := range r.Topics {
-			for _, p := range topic.Partitions {
-				code = cmp.Or(code, p.ErrorCode)
-			}
-		}
-	case *kmsg.AlterShareGroupOffsetsResponse:
-		code = r.ErrorCode
-		for _, topic := range r.Topics {
-			for _, p := range topic.Partitions {
-				code = cmp.Or(code, p.ErrorCode)
-			}
-		}
-	case *kmsg.OffsetDeleteResponse:
-		code = r.ErrorCode
+	if deleted, is := response.(*kmsg.OffsetDeleteResponse); is {
+		return kafkaclient.ErrorOf(deleted.ErrorCode, nil)
 	}
-	return kafkaclient.ErrorOf(code, nil)
+	return kafkaclient.ErrorOf(requests.CommitErrorCode(response), nil)
 }
 
 // isInUse reports whether a group has refused a change because it has got members.

@@ -183,19 +183,16 @@ func (w *Rewind) Apply(local site.Local, shares bool) steps.Step {
 
 // sendChange returns the step that commits and deletes the offsets of one group, each with its epoch.
 func sendChange(local site.Local, change groupChange) steps.Step {
-	commit, shares := kmsg.NewPtrOffsetCommitRequest(), &kmsg.AlterShareGroupOffsetsRequest{GroupID: change.name}
-	commit.Version, commit.Group = offsetCommitVersion, change.name
+	var offsets []requests.GroupOffset
 	for place, wanted := range kit.InOrderOf(change.commit, site.Place.Compare) {
-		topic := requests.Topic{Name: place.Topic}
-		added := requests.AddCommit(commit, topic, place.Partition, wanted.Offset, &wanted.Metadata)
-		added.LeaderEpoch = wanted.Epoch
-		requests.AddShareStart(shares, place.Topic, place.Partition, wanted.Offset)
+		offsets = append(offsets, requests.GroupOffset{
+			Topic: requests.Topic{Name: place.Topic}, Partition: place.Partition,
+			Offset: wanted.Offset, LeaderEpoch: wanted.Epoch, Metadata: &wanted.Metadata,
+		})
 	}
 	var changes []kmsg.Request
-	if len(commit.Topics) > 0 && change.share {
-		changes = append(changes, shares)
-	} else if len(commit.Topics) > 0 {
-		changes = append(changes, commit)
+	if len(offsets) > 0 {
+		changes = append(changes, requests.CommitOffsets(change.name, change.share, offsets))
 	}
 	if len(change.remove) > 0 {
 		changes = append(changes, deletionOf(change))
