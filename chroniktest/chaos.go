@@ -109,7 +109,7 @@ func RealTime() Option { return func(p *plan) { p.realTime, p.chaosOption = true
 type campaign struct {
 	test        func(*testing.T, *Broker)
 	plan        plan
-	choices     []schedule.Choice[step]
+	choices     []choice
 	first, last int   // are the seeds
 	enabled     []int // are the numbers of the faults to inject, from 1
 	printsLog   bool
@@ -136,6 +136,7 @@ func newCampaign(test func(*testing.T, *Broker), options []Option) (*campaign, e
 	case len(c.choices) == 0:
 		return nil, errors.New("the option Without leaves no kind of fault")
 	}
+	faultKinds := schedule.Kinds(choices)
 	for option, kinds := range map[string][]FaultKind{"With": p.with, "Without": p.without} {
 		for _, kind := range kinds {
 			if !slices.Contains(faultKinds, kind) {

@@ -39,40 +39,29 @@ const (
 	SaveErrors FaultKind = "save errors"
 )
 
-var faultKinds = []FaultKind{
-	RequestFaults, ProduceRefusals, ActorFaults, NodeKills, NetworkFaults, DiskFaults, LeaderMoves, ProgramKills,
-	ProgramStops, SaveErrors,
-}
-
 // optionalKinds are off by default, so that the seeds of existing tests keep their meaning.
 var optionalKinds = []FaultKind{ProgramStops, SaveErrors}
 
-// choice is a schedule.Choice in the types of this package.
-type choice struct {
-	name   string
-	kind   FaultKind
-	weight int
-	inject func(step) (fault *Fault, lasts time.Duration, err error)
-}
+type choice = schedule.Choice[FaultKind, func(step) (fault *Fault, lasts time.Duration, err error)]
 
 // choices has weights that favour the faults which a program has to handle itself. The cluster hides most of
 // the others from it.
 var choices = []choice{
-	{"request", RequestFaults, 12, step.spoilRequest},
-	{"refusal", ProduceRefusals, 2, step.refuseProduce},
-	{"crash", ActorFaults, 4, step.crashActor},
-	{"crash in the application", ActorFaults, 5, step.crashApplication},
-	{"hang", ActorFaults, 2, step.hangActor},
-	{"kill a node", NodeKills, 4, step.killNode},
-	{"kill all nodes", NodeKills, 1, step.killCluster},
-	{"cut a node", NetworkFaults, 2, step.cutNode},
-	{"cut a link", NetworkFaults, 1, step.cutLink},
-	{"cut a program", NetworkFaults, 5, step.cutProgram},
-	{"slow disk", DiskFaults, 1, step.slowDisk},
-	{"move", LeaderMoves, 2, step.moveLeader},
-	{"kill a program", ProgramKills, 7, step.killProgram},
-	{"stop a program", ProgramStops, 6, step.stopProgram},
-	{"fail saves", SaveErrors, 6, step.failSaves},
+	{Name: "request", Kind: RequestFaults, Weight: 12, Inject: step.spoilRequest},
+	{Name: "refusal", Kind: ProduceRefusals, Weight: 2, Inject: step.refuseProduce},
+	{Name: "crash", Kind: ActorFaults, Weight: 4, Inject: step.crashActor},
+	{Name: "crash in the application", Kind: ActorFaults, Weight: 5, Inject: step.crashApplication},
+	{Name: "hang", Kind: ActorFaults, Weight: 2, Inject: step.hangActor},
+	{Name: "kill a node", Kind: NodeKills, Weight: 4, Inject: step.killNode},
+	{Name: "kill all nodes", Kind: NodeKills, Weight: 1, Inject: step.killCluster},
+	{Name: "cut a node", Kind: NetworkFaults, Weight: 2, Inject: step.cutNode},
+	{Name: "cut a link", Kind: NetworkFaults, Weight: 1, Inject: step.cutLink},
+	{Name: "cut a program", Kind: NetworkFaults, Weight: 5, Inject: step.cutProgram},
+	{Name: "slow disk", Kind: DiskFaults, Weight: 1, Inject: step.slowDisk},
+	{Name: "move", Kind: LeaderMoves, Weight: 2, Inject: step.moveLeader},
+	{Name: "kill a program", Kind: ProgramKills, Weight: 7, Inject: step.killProgram},
+	{Name: "stop a program", Kind: ProgramStops, Weight: 6, Inject: step.stopProgram},
+	{Name: "fail saves", Kind: SaveErrors, Weight: 6, Inject: step.failSaves},
 }
 
 // step is one step of a schedule.
@@ -82,19 +71,15 @@ type step struct {
 }
 
 // choices returns those that the options allow.
-func (p *plan) choices() (allowed []schedule.Choice[step]) {
-	for _, c := range choices {
-		isOff := slices.Contains(optionalKinds, c.kind) && !slices.Contains(p.with, c.kind)
-		if isOff || slices.Contains(p.without, c.kind) {
-			continue
-		}
-		inject := func(s step) (schedule.Fault, time.Duration, error) {
-			fault, lasts, err := c.inject(s)
-			return scheduled{fault}, lasts, err
-		}
-		allowed = append(allowed, schedule.Choice[step]{Name: c.name, Weight: c.weight, Inject: inject})
-	}
-	return allowed
+func (p *plan) choices() []choice {
+	isOn := func(kind FaultKind) bool { return slices.Contains(p.with, kind) }
+	off := slices.DeleteFunc(slices.Clone(optionalKinds), isOn)
+	return schedule.Without(choices, append(off, p.without...)...)
+}
+
+func (s step) try(c choice) (schedule.Fault, time.Duration, error) {
+	fault, lasts, err := c.Inject(s)
+	return scheduled{fault}, lasts, err
 }
 
 // lasting adds the length of an outage, which is longer than chaosSession half of the time.

@@ -31,7 +31,7 @@ const (
 // chaosRun injects the faults of one seed into one Broker.
 type chaosRun struct {
 	schedule.Run
-	choices   []schedule.Choice[step]
+	choices   []choice
 	shrinking bool
 	printsLog bool
 
@@ -80,7 +80,7 @@ func (r *chaosRun) begin(b *Broker) (finish func()) {
 	b.spawn(func() {
 		defer close(r.healed)
 		r.Inject(ctx, func(choose schedule.Chooser) (schedule.Fault, time.Duration) {
-			return schedule.InjectFirst(choose, r.choices, step{b, choose})
+			return schedule.InjectFirst(choose, r.choices, step{b, choose}.try)
 		})
 		if err := b.awaitRepair(); err != nil {
 			b.t.Errorf("chroniktest: the cluster has not healed: %v", err)

@@ -17,7 +17,7 @@ type campaign struct {
 	*Command
 	first, last      int   // are the seeds
 	enabled          []int // are the numbers of the faults to inject
-	choices          []schedule.Choice[step]
+	choices          []choice
 	settings         []string // are variables for the nodes
 	file             []record // is nil if the feed is generated
 	sentID, resultID *identifier

@@ -11,80 +11,68 @@ import (
 	"github.com/chronik-go/chronik/internal/chaos/schedule"
 )
 
-// choice is a fault that a step can inject. inject returns when the fault has fired, or with an error if it
+// choice is a fault that a step can inject. Inject returns when the fault has fired, or with an error if it
 // cannot fire now. So each step has one fault that has fired, unless no choice at all is possible.
-type choice struct {
-	name   string
-	kind   string // is for --without
-	weight int
-	inject func(step) (*fault, error)
-}
+type choice = schedule.Choice[string, func(step) (*fault, error)]
 
 // ownKind is the kind of the faults of --fault.
 const ownKind = "own"
 
 // choices has weights that favour the faults which a program has to handle itself. The cluster hides most of
-// the others from it. A change of a name or a weight gives the seeds another meaning.
+// the others from it.
 var choices = []choice{
-	{"kill after a fetch", "kills", 9, kill(afterFetch)},
-	{"kill before a commit", "kills", 2, kill(beforeCommit)},
-	{"kill after a commit", "kills", 6, kill(afterCommit)},
-	{"kill before a write", "kills", 2, kill(beforeWrite)},
-	{"kill after a write", "kills", 3, kill(afterWrite)},
-	{"stop", "stops", 7, step.stopProgram},
-	{"freeze", "freezes", 4, step.freezeProgram},
-	{"expel", "rebalances", 3, step.expelProgram},
-	{"rejoin", "rebalances", 1, step.rejoinGroup},
-	{"request", "requests", 9, step.spoilRequest},
-	{"refusal", "refusals", 4, step.refuseProduce},
-	{"cut a program", "network", 3, step.cutProgram},
-	{"delay a program", "network", 1, step.delayProgram},
-	{"cut a node", "network", 1, step.cutNode},
-	{"cut a link", "network", 1, step.cutLink},
-	{"delay a link", "network", 1, step.delayLink},
-	{"kill a node", "nodes", 2, step.killNode},
-	{"kill all nodes", "nodes", 1, step.killCluster},
-	{"restart a node", "nodes", 1, step.restartNode},
-	{"freeze a node", "nodes", 1, step.freezeNode},
-	{"crash", "actors", 2, step.crashActor},
-	{"hang", "actors", 1, step.hangActor},
-	{"own", ownKind, 9, step.runOwnFault},
+	{Name: "kill after a fetch", Kind: "kills", Weight: 9, Inject: kill(afterFetch)},
+	{Name: "kill before a commit", Kind: "kills", Weight: 2, Inject: kill(beforeCommit)},
+	{Name: "kill after a commit", Kind: "kills", Weight: 6, Inject: kill(afterCommit)},
+	{Name: "kill before a write", Kind: "kills", Weight: 2, Inject: kill(beforeWrite)},
+	{Name: "kill after a write", Kind: "kills", Weight: 3, Inject: kill(afterWrite)},
+	{Name: "stop", Kind: "stops", Weight: 7, Inject: step.stopProgram},
+	{Name: "freeze", Kind: "freezes", Weight: 4, Inject: step.freezeProgram},
+	{Name: "expel", Kind: "rebalances", Weight: 3, Inject: step.expelProgram},
+	{Name: "rejoin", Kind: "rebalances", Weight: 1, Inject: step.rejoinGroup},
+	{Name: "request", Kind: "requests", Weight: 9, Inject: step.spoilRequest},
+	{Name: "refusal", Kind: "refusals", Weight: 4, Inject: step.refuseProduce},
+	{Name: "cut a program", Kind: "network", Weight: 3, Inject: step.cutProgram},
+	{Name: "delay a program", Kind: "network", Weight: 1, Inject: step.delayProgram},
+	{Name: "cut a node", Kind: "network", Weight: 1, Inject: step.cutNode},
+	{Name: "cut a link", Kind: "network", Weight: 1, Inject: step.cutLink},
+	{Name: "delay a link", Kind: "network", Weight: 1, Inject: step.delayLink},
+	{Name: "kill a node", Kind: "nodes", Weight: 2, Inject: step.killNode},
+	{Name: "kill all nodes", Kind: "nodes", Weight: 1, Inject: step.killCluster},
+	{Name: "restart a node", Kind: "nodes", Weight: 1, Inject: step.restartNode},
+	{Name: "freeze a node", Kind: "nodes", Weight: 1, Inject: step.freezeNode},
+	{Name: "crash", Kind: "actors", Weight: 2, Inject: step.crashActor},
+	{Name: "hang", Kind: "actors", Weight: 1, Inject: step.hangActor},
+	{Name: "own", Kind: ownKind, Weight: 9, Inject: step.runOwnFault},
 }
 
-func choicesWithout(without []string, hasOwn bool) (allowed []schedule.Choice[step], err error) {
-	var kinds []string
-	for _, c := range choices {
-		if c.kind != ownKind && !slices.Contains(kinds, c.kind) {
-			kinds = append(kinds, c.kind)
-		}
+func choicesWithout(without []string, hasOwn bool) ([]choice, error) {
+	allowed := schedule.Without(choices, ownKind)
+	kinds := schedule.Kinds(allowed)
+	if hasOwn {
+		allowed = choices
 	}
-	excluded := map[string]bool{ownKind: !hasOwn}
 	for _, kind := range without {
 		if kind = schedule.Normalize(kind); !slices.Contains(kinds, kind) {
 			return nil, fmt.Errorf("--without has %q; the kinds of fault are %q", kind, kinds)
 		}
-		excluded[kind] = true
+		allowed = schedule.Without(allowed, kind)
 	}
-	for _, c := range choices {
-		if !excluded[c.kind] {
-			allowed = append(allowed, schedule.Choice[step]{Name: c.name, Weight: c.weight, Inject: c.try})
-		}
-	}
-	if allowed == nil {
+	if len(allowed) == 0 {
 		return nil, errors.New("--without leaves no kind of fault")
 	}
 	return allowed, nil
 }
 
-func (c choice) try(s step) (schedule.Fault, time.Duration, error) {
+func (s step) try(c choice) (schedule.Fault, time.Duration, error) {
 	if s.ctx.Err() != nil || s.hasFinished() {
 		return nil, 0, schedule.ErrNoTarget
 	}
-	fault, err := c.inject(s)
+	fault, err := c.Inject(s)
 	if err != nil {
 		return nil, 0, err
 	}
-	if c.kind == "nodes" || c.kind == "actors" {
+	if c.Kind == "nodes" || c.Kind == "actors" {
 		s.onCluster = append(s.onCluster, s.Step)
 	}
 	return fault, fault.lasts, nil
@@ -99,10 +87,10 @@ type step struct {
 // inject begins with one step for each command of --fault, so that no seed passes without them.
 func (r *run) inject(choose schedule.Chooser) (schedule.Fault, time.Duration) {
 	if choose.Step <= len(r.Fault) {
-		own, lasts, _ := choice{inject: step.runOwnFault}.try(step{r, choose}) // A missing fault is reported later.
+		own, lasts, _ := step{r, choose}.try(choice{Inject: step.runOwnFault}) // A missing fault is reported later.
 		return own, lasts
 	}
-	return schedule.InjectFirst(choose, r.choices, step{r, choose})
+	return schedule.InjectFirst(choose, r.choices, step{r, choose}.try)
 }
 
 // An outage outlasts the half second after which the cluster counts a node as dead. It need not outlast a

@@ -113,8 +113,8 @@ func TestTheHelpNamesEachKindOfFault(t *testing.T) {
 	field, _ := reflect.TypeFor[Command]().FieldByName("Without")
 	words := strings.FieldsFunc(field.Tag.Get("help"), func(r rune) bool { return strings.ContainsRune(" ,.", r) })
 	for _, c := range choices {
-		if c.kind != ownKind && !slices.Contains(words, c.kind) {
-			t.Errorf("the help of --without lacks %s", c.kind)
+		if c.Kind != ownKind && !slices.Contains(words, c.Kind) {
+			t.Errorf("the help of --without lacks %s", c.Kind)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -19,28 +18,6 @@ type Fault interface {
 	// Expire returns when the fault has lasted for its time and is undone. It undoes the fault at once when ctx
 	// ends. lasts is 0 for a fault that ends by itself.
 	Expire(ctx context.Context, lasts time.Duration)
-}
-
-// Choice is a fault that a step of the type S can inject. Inject returns an error if the fault is impossible
-// at this moment, and otherwise how long it should last.
-type Choice[S any] struct {
-	Name   string
-	Weight int
-	Inject func(S) (fault Fault, lasts time.Duration, err error)
-}
-
-// ErrNoTarget is the usual error of Choice.Inject.
-var ErrNoTarget = errors.New("there is nothing that the fault could hit")
-
-// InjectFirst injects the first of the seed's choices that is possible at this moment. It returns nil if none
-// is.
-func InjectFirst[S any](c Chooser, choices []Choice[S], step S) (Fault, time.Duration) {
-	for _, choice := range Rank(c, choices, func(c Choice[S]) (string, int) { return c.Name, c.Weight }) {
-		if fault, lasts, err := choice.Inject(step); err == nil {
-			return fault, lasts
-		}
-	}
-	return nil, 0
 }
 
 // Run is the schedule of one seed. It is safe for concurrent use.
