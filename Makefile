@@ -4,8 +4,8 @@ SHELL       := bash
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
-        answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-everyday bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds space-seeds mistakes manual verify-status restarts \
+        answers-record bench bench-peers bench-publish bench-goals bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
+        bench-cluster capacity bench-console bench-registry bench-mirror avro overload mirror-seeds space-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos model chaos-programs haul short-haul
 
 # All tests but those of `make race` are built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -170,24 +170,15 @@ answers-record: ## ask Apache Kafka what tests/inprocess/answers compares with; 
 bench: ## measure the broker alone and beside a minimal program (the floor); needs only Go
 	go run ./tests/bench/peers -scenarios broker -systems chronik,floor -for 2s $(BENCH)
 
-# The goals of the set scale compare with this release.
-BEFORE  = before=$$(tests/compat/upgrade/build.sh 0.3.0) || exit
+BEFORE  = before=$$(tests/compat/upgrade/build.sh) || exit
 LENGTHS := -rounds 3 -long-rounds 1 -fixed-rate-for 4s -sustained 12s -stored-mib 1024
 
 bench-publish: ## measure for the manual and the README, beside the last release, and rewrite their tables; needs root and 45 minutes
-	before=$$(tests/compat/upgrade/build.sh) || exit; \
-	  go run ./tests/bench/peers -scenarios published $(LENGTHS) -max-warm 100s -before "$$before" \
+	$(BEFORE); go run ./tests/bench/peers -scenarios published $(LENGTHS) -max-warm 100s -before "$$before" \
 	  -json tests/bench/published.json; status=$$?; go test -count=1 ./tests/bench/tables -update && exit $$status
 
-bench-scale: ## measure sustained rates, shards and disks beside Kafka and release 0.3.0, and print their goals; needs root
-	$(BEFORE); go run ./tests/bench/peers -scenarios scale $(LENGTHS) -before "$$before" $(BENCH)
-
-bench-everyday: ## measure Java's producer, small batches and unsorted data beside Kafka and release 0.4.0, and print their goals
-	before=$$(tests/compat/upgrade/build.sh 0.4.0) || exit; \
-	  go run ./tests/bench/peers -scenarios everyday $(LENGTHS) -before "$$before" $(BENCH)
-
-bench-overload: ## measure catch-up reads, a storm of logins and empty groups beside Kafka and release 0.3.0; needs root
-	$(BEFORE); go run ./tests/bench/peers -scenarios overload -rounds 3 -fixed-rate-for 6s -before "$$before" $(BENCH)
+bench-goals: ## measure each scenario with a goal beside Kafka and the last release, and print the goals; needs root
+	$(BEFORE); go run ./tests/bench/peers -scenarios goals $(LENGTHS) -before "$$before" $(BENCH)
 
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and 90 minutes
 	go run ./tests/bench/peers $(BENCH_PEERS)

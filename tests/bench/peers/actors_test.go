@@ -45,13 +45,11 @@ func TestSerialStageIsTheBusiestActorOfAnyKind(t *testing.T) {
 		{Kind: "wal", Cores: 0.5, Busiest: "wal", Own: 0.125},
 	}
 	moved := stats.Throughput{Bytes: 1000 * mib, Seconds: 2}
-	for onlyWAL, want := range map[bool]float64{false: 1, true: 0.5} {
-		got, _, err := stageFigures(kinds, 4*time.Second, moved, onlyWAL)
-		if err != nil || got[busiestStage] != want || got[busiestWAL] != 0.5 {
-			t.Errorf("got %v, %v, want %g ms/MiB", got, err, want)
-		}
+	got, _, err := stageFigures(kinds, 4*time.Second, moved)
+	if err != nil || got[busiestStage] != 1 || got[busiestWAL] != 0.5 {
+		t.Errorf("got %v, %v, want 1 ms/MiB, and 0.5 in the WAL", got, err)
 	}
-	if _, _, err := stageFigures(kinds[:1], time.Second, moved, false); err == nil {
+	if _, _, err := stageFigures(kinds[:1], time.Second, moved); err == nil {
 		t.Error("got no error for a profile without the WAL")
 	}
 }

@@ -88,7 +88,6 @@ func (w backlog) await(ctx context.Context, s *system) (busy time.Duration, err 
 	return 0, fmt.Errorf("the backlog is not gone %v after the flood: %+v", maxBacklogWait, w.last)
 }
 
-// progress counts a metric that a build lacks as 0.
 func (s *system) progress(ctx context.Context) (progress, error) {
 	used, err := usageOf(s.nodes)
 	if err != nil || !s.isChronik() {

@@ -124,15 +124,12 @@ func (s *system) startTimed(ctx context.Context) (float64, error) {
 
 func millisecondsSince(t time.Time) float64 { return time.Since(t).Seconds() * 1e3 }
 
-// errNoMetric is what counter returns for a metric that the broker does not export.
-var errNoMetric = errors.New("the broker has no metric")
-
 // counter returns the value of one of the first node's Prometheus metrics.
 func (s *system) counter(ctx context.Context, name string) (float64, error) {
 	sums, err := s.metrics(ctx)
 	value, found := sums[name]
 	if err == nil && !found {
-		err = fmt.Errorf("%w %s", errNoMetric, name)
+		err = fmt.Errorf("the broker has no metric %s", name)
 	}
 	return value, err
 }

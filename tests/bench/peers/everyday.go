@@ -177,27 +177,3 @@ func transactionScenario(name string, on testbed) scenario {
 		},
 	}
 }
-
-// everydayGoals say that each byte is written once and read once. Those beside the build of -before assume
-// that it is release 0.4.0.
-var everydayGoals = []goal{
-	{"sustained, 1,000 partitions: throughput / Kafka's", "sustained-p1000", "throughput", kafkaName, "", 0.9},
-	{"the same: broker CPU / Kafka's", "sustained-p1000", "broker CPU", kafkaName, "", 0.9},
-	{"the same: disk bytes per byte", "sustained-p1000", diskBytes, "", "", 1.1},
-	{"Java's defaults: disk bytes per byte", "java", diskBytes, "", "", 1.5},
-	{"Java's defaults: broker CPU / Kafka's", "java", "broker CPU", kafkaName, "", 1},
-	{"Java with lz4: broker CPU / Kafka's", "java-lz4", "broker CPU", kafkaName, "", 1},
-	{"Java with zstd: broker CPU / Kafka's", "java-zstd", "broker CPU", kafkaName, "", 1},
-	{"catching up on small batches: CPU / before", "consume-small", "broker CPU", beforeName, "", 0.75},
-	{"cold reads during a flood: throughput / before", "consume-behind", "throughput", beforeName, "", 1.2},
-	{"a cold, unsorted topic: disk reads for a MiB", "consume-small-cold", diskReads, "", "", 4},
-	{"999 idle partitions: CPU / without them", "light-idle-p1000", requestCPU, "", "light-p1", 1.15},
-	{"start: time / before", "start", "time", beforeName, "", 0.6},
-	{"keyed small batches: fsyncs for a request", "keyed", requestSyncs, "", "", 1.5},
-	{"fsyncs for a transaction", "commits", requestSyncs, "", "", 3},
-	{"10 x the unsorted data: heap", "growth-unsorted", "heap ratio", "", "", 1.2},
-	{"10 x the unsorted data: start", "growth-unsorted", "start ratio", "", "", 2},
-	{"refilling an empty node: throughput / before, sorted", "refill-rf3", "throughput", beforeName, "", 0.9},
-	{"one cold partition among 100 / before, sorted", "consume-cold-twice", firstRead, beforeName, "", 0.4},
-	{"the same, read again", "consume-cold-twice", secondRead, beforeName, "", 0.9},
-}

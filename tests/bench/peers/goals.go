@@ -20,9 +20,49 @@ type goal struct {
 	bound    float64
 }
 
-// writePathGoals say that the cost of writing follows bytes and requests, and not the number of partitions,
-// and that nothing else pays for it. A cost of 1.11 times corresponds to a rate of 0.9 times.
-var writePathGoals = []goal{
+// everyRound names the scenarios whose goals beside Kafka bound the worst round. All other goals bound the
+// median.
+var everyRound = []string{"latency-10000-rf3"}
+
+// goals lists the goals in the order of the report. The allocation counts are what the code needs plus a
+// small margin, so a change that exceeds them needs a reason.
+var goals = append([]goal{
+	// A node holds its speed while it sorts and compacts, and gains from cores and disks.
+	{"sustained, 6 partitions: throughput / Kafka's", "sustained-p6", "throughput", kafkaName, "", 1},
+	{"sustained, 100 partitions: throughput / Kafka's", "sustained-p100", "throughput", kafkaName, "", 1},
+	{"sustained, 1,000 partitions: throughput / Kafka's", "sustained-p1000", "throughput", kafkaName, "", 1},
+	{"sustained, 6 partitions: broker CPU / Kafka's", "sustained-p6", "broker CPU", kafkaName, "", 0.7},
+	{"sustained, 100 partitions: broker CPU / Kafka's", "sustained-p100", "broker CPU", kafkaName, "", 0.7},
+	{"sustained, 1,000 partitions: broker CPU / Kafka's", "sustained-p1000", "broker CPU", kafkaName, "", 0.7},
+	{"sustained, compacted: throughput / Kafka's", "sustained-compacted", "throughput", kafkaName, "", 1},
+	{"three nodes, batches of 4 KiB: messages for a batch", "small-batches-rf3", coreMessages, "", "", 13},
+	{"three nodes: throughput / Kafka's", "produce-1k-rf3", "throughput", kafkaName, "", 1.5},
+	{"four disks of limited speed: throughput / one's", "four-disks", diskSpeedup, "", "", 3.5},
+	{"grown from one disk to four: producing / on one", "grown-disks", grownProducing, "", "", 3.3},
+	{"grown from one disk to four: cold consuming / on one", "grown-disks", grownConsuming, "", "", 3.3},
+
+	// Each byte is written once and read once.
+	{"sustained, 1,000 partitions: disk bytes per byte", "sustained-p1000", diskBytes, "", "", 1.1},
+	{"Java's defaults: disk bytes per byte", "java", diskBytes, "", "", 1.5},
+	{"Java's defaults: broker CPU / Kafka's", "java", "broker CPU", kafkaName, "", 1},
+	{"Java with lz4: broker CPU / Kafka's", "java-lz4", "broker CPU", kafkaName, "", 1},
+	{"Java with zstd: broker CPU / Kafka's", "java-zstd", "broker CPU", kafkaName, "", 1},
+	{"a cold, unsorted topic: disk reads for a MiB", "consume-small-cold", diskReads, "", "", 4},
+	{"999 idle partitions: CPU / without them", "light-idle-p1000", requestCPU, "", "light-p1", 1.15},
+	{"keyed small batches: fsyncs for a request", "keyed", requestSyncs, "", "", 1.5},
+	{"fsyncs for a transaction", "commits", requestSyncs, "", "", 3},
+	{"10 x the unsorted data: heap", "growth-unsorted", "heap ratio", "", "", 1.2},
+	{"10 x the unsorted data: start", "growth-unsorted", "start ratio", "", "", 2},
+
+	// Bulk work gives way to writes, and idle groups cost little.
+	{"200 consumers catch up from the cache: p99 / Kafka's", "catch-up", "p99", kafkaName, "", 1},
+	{"the same from one place: p99 / Kafka's", "catch-up-same", "p99", kafkaName, "", 1},
+	{"200 consumers catch up from a limited disk: p99 / Kafka's", "catch-up-disk", "p99", kafkaName, "", 1},
+	{"5,000 logins at once: CPU / one by one", "reconnects", stormCost, "", "", 1.5},
+	{"100,000 empty groups: bytes of heap each", "empty-groups", "heap per group", "", "", 1000},
+	{"100,000 empty groups: % of a core", "empty-groups", "CPU", "", "", 0.5},
+
+	// The cost of writing follows bytes and requests, and not the number of partitions.
 	{"6 partitions: throughput / the floor's", "produce-1k", "throughput", floorName, "", 0.9},
 	{"6 partitions: broker CPU / Kafka's", "produce-1k", "broker CPU", kafkaName, "", 0.5},
 	{"100 partitions: throughput / the floor's", "produce-p100", "throughput", floorName, "", 0.9},
@@ -44,44 +84,14 @@ var writePathGoals = []goal{
 	{"three nodes, 10,000 records/s: p50 / Kafka's", "latency-10000-rf3", "p50", kafkaName, "", 0.2},
 	{"three nodes, 10,000 records/s: p99 / Kafka's", "latency-10000-rf3", "p99", kafkaName, "", 0.2},
 	{"half of the peak rate: p50 / Kafka's", "latency-half", "p50", kafkaName, "", 1.5},
-	{"consume from the page cache: throughput / before", "consume", "throughput", beforeName, "", 0.9},
-	{"consume from the disk: throughput / before", "consume-cold", "throughput", beforeName, "", 0.9},
-	{"one record in flight: rate / before", "serial", "rate", beforeName, "", 0.9},
-	{"slow disk, 64 connections: rate / before", "slow-disk-64", "rate", beforeName, "", 0.9},
-	{"slow disk, 1,000 connections: rate / before", "slow-disk-1000", "rate", beforeName, "", 0.9},
-	{"idle, 1,000 partitions: CPU / before", "idle-1000", "CPU", beforeName, "", 1.11},
-	{"idle, 1,000 partitions: memory / before", "idle-1000", "RSS", beforeName, "", 1.11},
-	{"start with stored records: time / before", "start-stored", "time", beforeName, "", 1.11},
 	{"cold read of one partition among 1,000: MiB/s", "consume-cold-p1000", "throughput", "", "", 200},
-}
-
-// overloadGoals say that bulk work gives way to writes, and that idle groups cost little. Those beside the
-// build of -before assume that it is release 0.3.0.
-var overloadGoals = []goal{
-	{"200 consumers catch up from the cache: p99 / Kafka's", "catch-up", "p99", kafkaName, "", 1},
-	{"the same: their throughput / before", "catch-up", "throughput", beforeName, "", 1},
-	{"the same from one place: p99 / Kafka's", "catch-up-same", "p99", kafkaName, "", 1},
-	{"the same from one place: their throughput / before", "catch-up-same", "throughput", beforeName, "", 1},
-	{"200 consumers catch up from a limited disk: p99 / Kafka's", "catch-up-disk", "p99", kafkaName, "", 1},
-	{"the same from that disk: their throughput / before", "catch-up-disk", "throughput", beforeName, "", 1},
-	{"5,000 logins at once: CPU / one by one", "reconnects", stormCost, "", "", 1.5},
-	{"100,000 empty groups: bytes of heap each", "empty-groups", "heap per group", "", "", 1000},
-	{"100,000 empty groups: % of a core", "empty-groups", "CPU", "", "", 0.5},
-}
-
-// everyRound names the scenarios whose goals beside Kafka bound the worst round. All other goals bound the
-// median.
-var everyRound = []string{"latency-10000-rf3"}
-
-// goals lists the goals in the order of the report. The allocation counts are what the code needs plus a
-// small margin, so a change that exceeds them needs a reason.
-var goals = slices.Concat(scaleGoals, writePathGoals, overloadGoals, everydayGoals, []goal{
 	{"6 partitions, runs of 30 s: throughput / Kafka's", "produce-1k-long", "throughput", kafkaName, "", 1},
 	{"6 partitions, in memory: throughput / Kafka's", "produce-1k-memory", "throughput", kafkaName, "", 1.6},
 	{"100 partitions: disk bytes per byte", "produce-p100", diskBytes, "", "", 1.2},
 	{"1,000 partitions: disk bytes per byte", "produce-p1000", diskBytes, "", "", 1.5},
 	{"10,000 partitions: broker CPU / that of 10", "produce-p10000", "broker CPU", "", "produce-p10", 8},
 	{"the same, batches as small in both", "produce-p10000", "broker CPU", "", "produce-p10-small", 2},
+
 	{"one record in flight: p50 / the floor's", "serial", "p50", floorName, "", 1.15},
 	{"syncs 2 ms longer, 64 connections: rate / Kafka's that syncs", "slow-disk-64", "rate", flushName, "", 5},
 	{"the same, 1,000 connections", "slow-disk-1000", "rate", flushName, "", 5},
@@ -127,13 +137,33 @@ var goals = slices.Concat(scaleGoals, writePathGoals, overloadGoals, everydayGoa
 	{"10 x the partitions: shutdown", "growth-partitions", "shutdown ratio", "", "", maxGrowth},
 	{"10 x the partitions: start", "growth-partitions", "start ratio", "", "", maxGrowth},
 	{"10 x the partitions: recovery", "growth-partitions", "start after kill ratio", "", "", maxGrowth},
-})
+}, notWorseGoals()...)
 
-// hasGoal reports whether a goal depends on the scenario.
-func hasGoal(scenario string) bool {
-	return slices.ContainsFunc(goals, func(g goal) bool {
-		return g.scenario == scenario || g.baseline == scenario
-	})
+// notWorseGoals bound figures by those of the last release, which -before names, within the tolerance.
+func notWorseGoals() (all []goal) {
+	for _, figures := range [][]string{ // Each begins with its scenario.
+		{"produce-1k", "throughput", "broker CPU"}, {"produce-p100", "throughput", "broker CPU"},
+		{"produce-p1000", "throughput", "broker CPU", diskBytes}, {"produce-1k-rf3", "throughput", "peak RSS"},
+		{"small-batches-rf3", "broker CPU"}, {"keyed", requestCPU}, {"stage-shards4", busiestStage},
+		{"sustained-p100", "throughput", peakDiskUse}, {"consume", "throughput", "broker CPU"},
+		{"consume-small", "broker CPU"}, {"consume-behind", "throughput"}, {"consume-cold", "throughput"},
+		{"consume-cold-p1000", "throughput"}, {"consume-cold-aged-p1000", "throughput"},
+		{"consume-cold-twice", firstRead, secondRead}, {"refill-rf3", "throughput"},
+		{"catch-up", "throughput"}, {"catch-up-same", "throughput"}, {"catch-up-disk", "throughput"},
+		{"serial", "rate", "p50"}, {"slow-disk-64", "rate"}, {"slow-disk-1000", "rate"},
+		{"latency-1000", "p50", "p99"}, {"latency-half", "p50", "p99"}, {"latency-10000-rf3", "p50", "p99"},
+		{"start", "time"}, {"start-stored", "time"}, {"failover-rf3", "time"}, {"hung-disk-rf3", "time"},
+		{"idle-1", "RSS"}, {"idle-1000", "CPU", "RSS"},
+	} {
+		for _, figure := range figures[1:] {
+			g := goal{figures[0] + ": " + figure + " / before", figures[0], figure, beforeName, "", 1 + tolerance}
+			if slices.Contains([]string{"throughput", "rate", firstRead, secondRead}, figure) {
+				g.bound = 1 - tolerance
+			}
+			all = append(all, g)
+		}
+	}
+	return all
 }
 
 // goalResult is a goal with its measured value.
@@ -223,7 +253,8 @@ func printGoals(w io.Writer, results []goalResult, wanted []goal) {
 		fmt.Fprintf(w, "| %s | %s | %s %g | %s |\n", r.What, r.Now, sign, r.Goal, word)
 	}
 	for _, g := range wanted {
-		if !slices.ContainsFunc(results, func(r goalResult) bool { return r.What == g.what }) {
+		isItsResult := func(r goalResult) bool { return r.What == g.what && r.Scenario == g.scenario }
+		if !slices.ContainsFunc(results, isItsResult) {
 			fmt.Fprintf(w, "| %s | | %g | not measured |\n", g.what, g.bound)
 		}
 	}

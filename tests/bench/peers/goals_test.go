@@ -32,6 +32,19 @@ func TestGoalsAreAboutWhatIsMeasured(t *testing.T) {
 	}
 }
 
+func TestGoalsBesideTheLastReleaseAllowTheToleranceInTheRightDirection(t *testing.T) {
+	for _, g := range goals {
+		sc := scenarios[slices.IndexFunc(scenarios, func(sc scenario) bool { return sc.name == g.scenario })]
+		want := 1 + tolerance
+		if slices.ContainsFunc(sc.metrics, func(m metric) bool { return m.figure == g.figure && m.higherIsBetter }) {
+			want = 1 - tolerance
+		}
+		if g.system == beforeName && g.bound != want {
+			t.Errorf("%s: got the bound %g, want %g", g.what, g.bound, want)
+		}
+	}
+}
+
 // The three kinds of goals: beside another system, beside another scenario, and a figure as it is.
 func TestGoalsAreEvaluated(t *testing.T) {
 	goals := []goal{
@@ -80,16 +93,15 @@ func TestOneBadRoundMissesAGoalForEveryRound(t *testing.T) {
 
 func TestSetsRunOnlyTheSystemsThatTheyCompare(t *testing.T) {
 	for list, wanted := range map[string]map[string]string{
-		writePathSet: {
-			"produce-1k": "chronik kafka floor ", "steady-p6": "chronik kafka ", "serial": "chronik before ",
-			"consume-cold-p1000": "chronik ", "produce-lz4": "",
+		goalsSet: {
+			"produce-1k": "chronik before kafka floor ", "steady-p6": "chronik kafka ",
+			"serial": "chronik before floor ", "four-disks": "chronik ", "produce-lz4": "",
 		},
-		scaleSet: {"serial": "chronik before floor ", "sustained-p6": "chronik kafka ", "consume-behind": ""},
-		"published,scale": {
+		"published,goals": {
 			"serial": "chronik before kafka kafka-flush nats floor ", "consume-behind": "chronik before kafka ",
-			"small-batches-rf3": "chronik before ", "four-disks": "chronik before ", "steady-p100": "",
+			"small-batches-rf3": "chronik before ", "four-disks": "chronik before ", "produce-lz4": "",
 		},
-		"scale,sustained-p6": {"sustained-p6": "chronik before kafka ", "sustained-p1000": "chronik kafka "},
+		"goals,sustained-p6": {"sustained-p6": "chronik before kafka ", "sustained-p1000": "chronik kafka "},
 	} {
 		chosen, err := choose(list)
 		if err != nil {

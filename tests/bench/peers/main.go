@@ -65,9 +65,8 @@ type bench struct {
 	rows    []row
 	kinds   []kindUsage
 
-	fastest float64 // most bytes a second that a flood has written on this testbed
-	// wanted are the goals of the chosen sets. Without any, all goals that were measured are reported.
-	wanted   []goal
+	fastest  float64 // most bytes a second that a flood has written on this testbed
+	wanted   []goal  // are reported even if they were not measured
 	warmUps  []warmUpRecord
 	seconds  map[string]float64 // by scenario
 	failures []failure
@@ -94,14 +93,14 @@ func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("bench-peers", flag.ContinueOnError)
 	b.defineLengths(flags)
 	flags.StringVar(&wanted, "scenarios", "peers", "comma-separated names, glob patterns, or the sets "+
-		"peers, broker, goals, published, scale, write-path, everyday and overload; list prints the names")
+		"peers, broker, goals and published; list prints the names")
 	flags.StringVar(&systems, "systems", "chronik,kafka,kafka-flush,nats,nats-always,floor", "systems to run")
 	flags.StringVar(&b.profileDir, "cpuprofile", "", "save Chronik's CPU profiles in this directory")
 	flags.BoolVar(&b.profile, "pprof", false, "let Chronik serve profiles and print where")
 	flags.BoolVar(&b.actors, "actors", false, "report the CPU use of each kind of actor; best with -for 10s")
 	flags.BoolVar(&b.short, "short", false, "one node beside the floor; fails on gross regressions")
 	flags.StringVar(&b.programs.server, "server", "", "take this chronik-server and do not build one")
-	flags.StringVar(&b.programs.before, "before", "", "a second chronik-server, reported as before")
+	flags.StringVar(&b.programs.before, "before", "", "the chronik-server of the last release, or a later one")
 	flags.StringVar(&bundle, "bundle", "", "only gather here what a machine without Go and Maven needs")
 	flags.StringVar(&b.from, "from", "", "take all programs from such a bundle")
 	flags.StringVar(&folder, "dir", "tests/bench/results", "folder on the disk to measure")
@@ -136,8 +135,8 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if b.wanted = goalsOf(wanted); b.wanted != nil && b.programs.before == "" {
-		return errors.New("that set compares with another build; name its server with -before")
+	if slices.Contains(strings.Split(wanted, ","), goalsSet) {
+		b.wanted = goals
 	}
 	b.systems = slices.DeleteFunc(b.systems, func(name string) bool { return !anyIncludes(chosen, name) })
 	return b.measure(ctx, folder, chosen)
@@ -189,15 +188,11 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 
 // result returns what was measured so far.
 func (b *bench) result(interrupted bool) (*result, error) {
-	reported := goals
-	if b.wanted != nil {
-		reported = b.wanted
-	}
 	machine, err := describeMachine()
 	return &result{
 		Command: "go run ./tests/bench/peers " + strings.Join(withoutPaths(b.args), " "),
 		Date:    time.Now().UTC().Format(time.DateOnly), Machine: machine, Versions: b.versions,
-		Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows, Goals: evaluateGoals(reported, b.rows),
+		Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows, Goals: evaluateGoals(goals, b.rows),
 		Actors: b.kinds, WarmUps: b.warmUps, ScenarioSeconds: b.seconds, Failures: b.failures,
 		Interrupted: interrupted,
 	}, err

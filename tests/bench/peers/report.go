@@ -119,11 +119,10 @@ func regressions(rows []row) []string {
 // tolerance is the share by which a figure may be worse than that of the build of -before.
 const tolerance = 0.05
 
-// printWorseThanBefore lists the rows that are beyond the tolerance in every round. It leaves out the busiest
-// serial stage, which for the build of -before is always the WAL actor.
+// printWorseThanBefore lists the rows that are beyond the tolerance in every round.
 func printWorseThanBefore(w io.Writer, rows []row) {
 	for i := range rows {
-		if r := &rows[i]; r.Figure != busiestStage && r.isWorseThanBefore() {
+		if r := &rows[i]; r.isWorseThanBefore() {
 			fmt.Fprintf(w, "\n%s: %s is worse than before in every round: %s against %s\n",
 				r.Scenario, r.Figure, spreadOf(r.Runs[chronikName]), spreadOf(r.Runs[beforeName]))
 		}

@@ -118,7 +118,6 @@ func TestOnlyARowThatIsWorseInEveryRoundIsListed(t *testing.T) {
 		{rate, []float64{150, 200}, []float64{100, 100}, false},
 		{metric{figure: "records lost"}, []float64{500, 500}, []float64{0, 0}, true},
 		{metric{figure: "records lost"}, []float64{0, 2}, []float64{0, 1}, false},
-		{metric{figure: busiestStage}, []float64{2}, []float64{1}, false},
 	} {
 		runs := map[string][]figures{}
 		for system, values := range map[string][]float64{chronikName: test.own, beforeName: test.before} {

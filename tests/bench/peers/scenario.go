@@ -81,7 +81,7 @@ func (sc *scenario) includes(s *system) bool {
 
 const (
 	chronikName = "chronik"
-	beforeName  = "before" // a second build of Chronik
+	beforeName  = "before" // the last release of Chronik, or a later build
 	kafkaName   = "kafka"
 	flushName   = "kafka-flush"
 	natsName    = "nats"

@@ -27,37 +27,21 @@ var published = map[string][]string{
 
 const (
 	publishedSet = "published"
-	scaleSet     = "scale"
-	writePathSet = "write-path"
-	overloadSet  = "overload"
-	everydaySet  = "everyday"
+	goalsSet     = "goals"
 )
 
-// goalSets are the sets that compare with another build, and have their own table of goals.
-var goalSets = map[string][]goal{
-	scaleSet: scaleGoals, writePathSet: writePathGoals, overloadSet: overloadGoals, everydaySet: everydayGoals,
-}
-
 // systemsIn returns the systems that a set needs in a scenario. It returns nil if the scenario is not in the
-// set, or if that is neither publishedSet nor one of goalSets.
+// set, or if that is neither publishedSet nor goalsSet.
 func systemsIn(set, scenario string) (systems []string) {
 	if others, found := published[scenario]; found && set == publishedSet {
 		return append([]string{chronikName, beforeName}, others...)
 	}
-	for _, g := range goalSets[set] {
-		if g.scenario == scenario || g.baseline == scenario {
+	for _, g := range goals {
+		if set == goalsSet && (g.scenario == scenario || g.baseline == scenario) {
 			systems = append(systems, chronikName, cmp.Or(g.system, chronikName))
 		}
 	}
 	return systems
-}
-
-// goalsOf returns the goals of the sets in a comma-separated list of selectors, or nil if there are none.
-func goalsOf(list string) (all []goal) {
-	for selector := range strings.SplitSeq(list, ",") {
-		all = append(all, goalSets[selector]...)
-	}
-	return all
 }
 
 // anyIncludes reports whether the named system runs one of the chosen scenarios.
@@ -72,9 +56,7 @@ func (sc *scenario) matches(selector string) bool {
 		return !sc.withoutKafka
 	case "broker":
 		return sc.withoutKafka || sc.name == "produce-1k" || sc.name == "consume"
-	case "goals":
-		return hasGoal(sc.name)
-	case publishedSet, scaleSet, writePathSet, overloadSet, everydaySet:
+	case publishedSet, goalsSet:
 		return systemsIn(selector, sc.name) != nil
 	}
 	matched, _ := path.Match(selector, sc.name) // A malformed pattern matches nothing.

@@ -38,10 +38,7 @@ func stageScenarios() []scenario {
 				{figure: "all WAL actors", unit: "ms/MiB"}, {figure: "throughput", unit: "MiB/s", higherIsBetter: true},
 			},
 			run: func(ctx context.Context, b *bench, s *system) (figures, error) {
-				env := []string{"CHRONIK_ADMIN_PPROF=true"}
-				if s.name == chronikName && shards > 1 { // The build of -before has one shard.
-					env = append(env, fmt.Sprint("CHRONIK_STORAGE_SHARDS=", shards))
-				}
+				env := []string{"CHRONIK_ADMIN_PPROF=true", fmt.Sprint("CHRONIK_STORAGE_SHARDS=", shards)}
 				unprofiled := *b // A process takes one profile at a time.
 				unprofiled.profileDir = ""
 				return unprofiled.onOwnTopic(ctx, s, f.partitions, env, func(s *system, topic string) (figures, error) {
@@ -81,24 +78,20 @@ func (f flood) profileStages(ctx context.Context, b *bench, s *system, topic str
 	if moved.Seconds > span.Seconds() {
 		return nil, fmt.Errorf("the flood took %.1f s, longer than its profile of %v", moved.Seconds, span)
 	}
-	got, busiest, err := stageFigures(kinds, span, moved, s.name == beforeName)
+	got, busiest, err := stageFigures(kinds, span, moved)
 	fmt.Fprintf(os.Stderr, "%s %s: the serial stage is %s\n", b.scenario, s.name, busiest)
 	return got, err
 }
 
-// stageFigures evaluates kinds, which begin with that of the busiest actor. With onlyWAL the serial stage is
-// the WAL actor, so that a build does not gain from a comparison with a stage that is even busier.
+// stageFigures evaluates kinds, which begin with that of the busiest actor.
 func stageFigures(
-	kinds []kindUsage, span time.Duration, moved stats.Throughput, onlyWAL bool,
+	kinds []kindUsage, span time.Duration, moved stats.Throughput,
 ) (got figures, busiest string, err error) {
 	at := slices.IndexFunc(kinds, func(k kindUsage) bool { return k.Kind == walKind && k.Own > 0 })
 	if at < 0 {
 		return nil, "", errors.New("the profile has no samples of a WAL actor")
 	}
 	wal, stage, size := kinds[at], kinds[0], float64(moved.Bytes)/mib
-	if onlyWAL {
-		stage = wal
-	}
 	perCore := span.Seconds() * 1e3 / size
 	return figures{
 		busiestStage: stage.Own * perCore, busiestWAL: wal.Own * perCore, "all WAL actors": wal.Cores * perCore,

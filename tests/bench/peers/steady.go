@@ -61,7 +61,7 @@ type sample struct {
 	produced, deleted int64 // bytes of record values so far
 	disk              int64 // bytes that the node's files occupy
 	used              usage
-	sorts             bool // whether the broker reports sorted
+	sorts             bool // whether the broker is Chronik, which reports sorted
 	sorted            float64
 }
 
@@ -156,9 +156,6 @@ func (s *system) sample(ctx context.Context, f flood, begun time.Time) (one samp
 		return one, nil
 	}
 	one.sorted, err = s.counter(ctx, sortedBytesMetric)
-	if errors.Is(err, errNoMetric) {
-		return one, nil // A build without a shared log does not sort.
-	}
 	one.sorts = true
 	return one, err
 }

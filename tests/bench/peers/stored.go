@@ -68,7 +68,7 @@ type storedNodes struct {
 func (n *storedNodes) create(ctx context.Context, b *bench, s *system) (cleanupFunc, error) {
 	var env []string
 	if n.aged {
-		env = []string{b.sortEnv()}
+		env = []string{fmt.Sprint("CHRONIK_STORAGE_SORT_AFTER=", b.sortAfter)}
 	}
 	node, err := b.startNew(ctx, s.name, 1, env...)
 	if err != nil {

@@ -54,9 +54,6 @@ func sustainedScenarios() []scenario {
 	return all
 }
 
-// sortEnv is the setting that lets records outlive storage.sort_after in a short run.
-func (b *bench) sortEnv() string { return fmt.Sprint("CHRONIK_STORAGE_SORT_AFTER=", b.sortAfter) }
-
 // sorting describes when s has sorted all that will become due.
 func (b *bench) sorting(s *system) backlog {
 	if !s.isChronik() {
@@ -88,11 +85,7 @@ func (b *bench) onOwnTopic(
 // runSustained measures the second of two floods. The first one warms the broker up for this load. It also
 // leaves as many records after Chronik's last checkpoint, which are not due yet, as the second will.
 func (f flood) runSustained(ctx context.Context, b *bench, s *system) (figures, error) {
-	var env []string
-	if s.name == beforeName { // The releases sort by age, after a time that a short run does not reach.
-		env = []string{b.sortEnv()}
-	}
-	return b.onOwnTopic(ctx, s, f.partitions, env, func(s *system, topic string) (figures, error) {
+	return b.onOwnTopic(ctx, s, f.partitions, nil, func(s *system, topic string) (figures, error) {
 		load, err := f.connect(b, s, topic, "-lag-mib", maxLagMiB)
 		if err != nil {
 			return nil, err

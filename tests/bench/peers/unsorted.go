@@ -38,16 +38,16 @@ func unsortedScenarios() []scenario {
 			metrics: []metric{{figure: diskReads}, rate, cpu}, run: onNewNodes(1, skimSmall(true)),
 		},
 		{
-			name: "consume-cold-twice", about: "one partition among 100 from the disk, twice; -before has sorted them",
+			name: "consume-cold-twice", about: "one partition among 100 from the disk, twice",
 			metrics: []metric{
 				{figure: firstRead, unit: "MiB/s", higherIsBetter: true},
 				{figure: secondRead, unit: "MiB/s", higherIsBetter: true},
 			},
-			run: sortedIfBefore(1, readColdTwice),
+			run: onNewNodes(1, readColdTwice),
 		},
 		{
-			name: "refill-rf3", about: "an emptied node copies 100 partitions from the disks; -before has sorted them",
-			metrics: []metric{rate}, run: sortedIfBefore(3, refill, "CHRONIK_RECONCILER_MOVE_RATE=unlimited"),
+			name: "refill-rf3", about: "an emptied node copies 100 partitions from the disks",
+			metrics: []metric{rate}, run: onNewNodes(3, refill, "CHRONIK_RECONCILER_MOVE_RATE=unlimited"),
 		},
 		{
 			name: "growth-unsorted", about: "a start with -mib of small batches in 1,000 partitions, and 10 x that",
@@ -60,16 +60,6 @@ func unsortedScenarios() []scenario {
 				return checkFreeSpace(b.data, int64(growthFactor+2)*int64(b.readMiB)*mib)
 			},
 		},
-	}
-}
-
-// sortedIfBefore is onNewNodes, with nodes of the build of -before that sort small batches at once.
-func sortedIfBefore(nodes int, run runFunc, env ...string) runFunc {
-	return func(ctx context.Context, b *bench, s *system) (figures, error) {
-		if s.name == beforeName {
-			return onNewNodes(nodes, run, append(env[:len(env):len(env)], b.sortEnv())...)(ctx, b, s)
-		}
-		return onNewNodes(nodes, run, env...)(ctx, b, s)
 	}
 }
 
