@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
-	"github.com/chronik-go/chronik/actors/local"
+	"github.com/chronik-go/chronik/actors/local/localactor"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
@@ -90,8 +90,8 @@ func TestEachStepOfAShutdownFollowsTheReplyToTheLast(t *testing.T) {
 		{maintenanceBegun{errors.New("no controller")}, []string{"raft raftactor.Resign"}},
 		{raftactor.Resigned{}, []string{"a listener.Drain", "b listener.Drain", "groups kit.Stopped"}},
 		{listener.Drained{Name: "b"}, nil},
-		{listener.Drained{Name: "a"}, []string{"a kit.Stopped", "b kit.Stopped", "local local.Drain"}},
-		{local.Drained{}, []string{"disks janitor.CheckpointNow"}},
+		{listener.Drained{Name: "a"}, []string{"a kit.Stopped", "b kit.Stopped", "local localactor.Drain"}},
+		{localactor.Drained{}, []string{"disks janitor.CheckpointNow"}},
 	} {
 		o.self.Tell(step.reply)
 		if o.expect(step.want...); isDue {

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/local"
+	"github.com/chronik-go/chronik/actors/local/localactor"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition/disks"
@@ -176,7 +176,7 @@ func (s *controlledShutdown) receive(c *kit.Context, table children) bool {
 		s.onLeadershipTransferred(c, m, table)
 	case listener.Drained:
 		s.onDrained(c, m, table)
-	case local.Drained: // Step 4 leaves the next start little of the WAL to replay.
+	case localactor.Drained: // Step 4 leaves the next start little of the WAL to replay.
 		s.janitors.Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
 	case janitor.CheckpointsMade:
 		if m.Err != nil {
@@ -225,7 +225,7 @@ func (s *controlledShutdown) onDrained(c *kit.Context, m listener.Drained, table
 		return
 	}
 	table.stopListeners(c)
-	c.Self().Child(nameLocal).Tell(local.Drain{Within: s.within / 4, ReplyTo: c.Self()})
+	c.Self().Child(nameLocal).Tell(localactor.Drain{Within: s.within / 4, ReplyTo: c.Self()})
 }
 
 // stopChildren begins step 5.

@@ -16,7 +16,7 @@
 //	          segments are still being freed
 //	receives  Stop, Await, Subscribe, Unsubscribe, Produce, Request, Fetch, Watch, Next, Unwatch,
 //	          replicamanager.Moved, storage.Opened, disks.Opened, storage.Failed, server.Bound, listener.Bound,
-//	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
+//	          listener.Drained, localactor.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
 //	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
 //	          lingered, raftactor.Offline, raftactor.Online,
 //	          raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
@@ -26,7 +26,7 @@
 //	          retryTopic, maintenanceBegun, registryserver.Bound, link.Incoming,
 //	          resync.Tick, *health.RestartError, nextAttempt, link.Up, link.Down
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
-//	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
+//	          localactor.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit, metadata.Subscribe
 //
 // Group, Workers and Remote have root actors of their own, above the actors of actors/kafkaclient:

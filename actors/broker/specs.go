@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/broker/internal/changes"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/local"
+	"github.com/chronik-go/chronik/actors/local/localactor"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
@@ -273,7 +273,7 @@ func (r *resources) reconcilerSpec() kit.Spec {
 }
 
 func (r *resources) localSpec() kit.Spec {
-	return local.Spec(local.Options{
+	return localactor.Spec(localactor.Options{
 		Env: r.shared.Env, Sessions: r.shared.Sessions, Budget: r.shared.Budget, Listener: image.NoListener,
 		Log: r.options.Log,
 	})

@@ -1,31 +1,13 @@
-// Package local handles Kafka requests from code in the broker's own process, without a socket. Applications
-// send its messages to the root actor of actors/broker, which forwards them.
+// Package local has the messages with which code in the broker's own process makes Kafka requests, without a
+// socket. Applications send them to the root actor of actors/broker, which has an alias for each, and package
+// localactor handles them.
 //
-//	actor     local
-//	parent    broker
-//	children  write-<id>, call-<id>, pull-<id>
-//	owns      the callers that wait for an answer; who watches which partition
-//	on panic  rebuilt by the broker; all waiting callers get an error
-//	loses     watches, whose callers are told, and open requests, like a connection that breaks
-//	mailbox   one by one
-//	blocks    no
-//	receives  Produce, Request, Unwatch, pull.Fetch, pull.Watch, pull.Next, produce.Verified,
-//	          produce.Done, request.Done, Drain, drainExpired, request.Check, request.Unknown, request.Abandon
-//	sends     Produced, Responded, Drained; group.Propose to the partitions; Fetched and Arrived in
-//	          place of a pull
-//
-// A Produce is handled like a client's produce request with acks=all: the same checks, the same actors, and
-// Produced comes when the records are durable on a quorum. The appends of one sender are proposed in the
-// order in which they were sent; those of a transaction wait while an earlier one is being verified with the
-// transaction coordinator, and those of a partition while an earlier one awaits schema validation.
-// A Request is any other request of Kafka's protocol.
-//
-// The memory of the records counts towards the budget that all connections share. If the budget is
-// exhausted, a Produce fails at once.
+// A Produce is handled like a client's produce request with acks=all, and the appends of one sender keep
+// their order. A Request is any other request of Kafka's protocol.
 //
 // Requests are not forwarded to other brokers. If another node leads the partition, the error is
 // NOT_LEADER_OR_FOLLOWER, and LeaderChanged of actors/broker names the leader. A Kafka client over an
-// in-memory network finds leaders by itself. Imported by actors/broker.
+// in-memory network finds leaders by itself.
 //
 // This package is part of the supported API.
 package local

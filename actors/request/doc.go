@@ -15,7 +15,7 @@
 // says which clients go to a standby that has taken over.
 //
 // The package has no global state: Env is built once and never changes. It is imported by the packages above
-// and by those that pass requests to them, such as actors/frontend/conn, actors/local and actors/broker.
+// and by those that pass requests to them, such as actors/frontend/conn, localactor and actors/broker.
 //
 // Env and the types that it exposes are supported, because they can be reached from local.Options. The rest
 // of this package is not part of the supported API.

@@ -25,7 +25,8 @@
 //
 // A Watch never has more than one unanswered Arrived, so a slow caller is not flooded with records.
 //
-// Requests are not forwarded: it is an error if another node leads the partition. Imported by actors/local.
+// Requests are not forwarded: it is an error if another node leads the partition.
 //
-// This package is part of the supported API, because actors/broker exports aliases of its messages.
+// It is imported by actors/local, localactor and actors/broker. This package is not part of the supported
+// API, except for the types that have an alias in actors/broker.
 package pull

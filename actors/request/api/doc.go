@@ -23,7 +23,7 @@
 // actors/request/fetch and actors/request/share.
 //
 // Handlers authorize clients through request.Env, for the same operations as Kafka. Other brokers and the
-// embedding program may do everything. The package is imported by actors/frontend/conn, actors/local and
+// embedding program may do everything. The package is imported by actors/frontend/conn, localactor and
 // actors/broker.
 //
 // This package is not part of the supported API.

@@ -32,7 +32,7 @@
 // order. Kafka's clients never do this, but it lets a tool that mirrors a log have many small batches written
 // to disk together.
 //
-// The package keeps no state between requests. It is imported by actors/frontend/conn and actors/local.
+// The package keeps no state between requests. It is imported by actors/frontend/conn and localactor.
 //
 // This package is not part of the supported API.
 package produce

@@ -67,7 +67,7 @@ func TestLostAnswerDoesNotHoldUpAStop(t *testing.T) {
 		w := newWorld(t, 1)
 		n := w.nodes[0]
 		for _, answer := range []string{
-			"raftactor.Resigned", "listener.Drained", "local.Drained", "janitor.CheckpointsMade",
+			"raftactor.Resigned", "listener.Drained", "localactor.Drained", "janitor.CheckpointsMade",
 		} {
 			if _, err := n.Faults.Add(kit.Fault{Path: "broker", Message: answer, Do: kit.Drop}); err != nil {
 				t.Fatal(err)

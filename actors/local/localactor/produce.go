@@ -1,4 +1,4 @@
-package local
+package localactor
 
 import (
 	"strconv"
@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/local"
 	"github.com/chronik-go/chronik/actors/local/pull"
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/protocol"
@@ -27,7 +28,7 @@ type writing struct {
 
 // onProduce starts a Produce. To keep their order, it queues a Produce while an earlier one with the same
 // orderKey is being verified.
-func (a *Actor) onProduce(c *kit.Context, m Produce) {
+func (a *Actor) onProduce(c *kit.Context, m local.Produce) {
 	if len(m.Records) == 0 {
 		m.Refuse(protocol.Errorf(protocol.InvalidRecord, "no records"))
 		return
@@ -40,7 +41,7 @@ func (a *Actor) onProduce(c *kit.Context, m Produce) {
 	}
 	a.last++
 	a.add(c, &pending{produce: m, cost: size, writing: &writing{request: r, since: now}})
-	if key := m.orderKey(); len(a.held[key]) > 0 {
+	if key := orderKeyOf(&m); len(a.held[key]) > 0 {
 		a.held[key] = append(a.held[key], a.last)
 		return
 	}
@@ -74,7 +75,7 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 		return false
 	}
 	w.gather, w.proposals = gather, proposals
-	if key := one.produce.orderKey(); len(a.held[key]) == 0 {
+	if key := orderKeyOf(&one.produce); len(a.held[key]) == 0 {
 		a.held[key] = append(a.held[key], number)
 	}
 	return true
@@ -85,7 +86,7 @@ func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
 	if one := a.open[m.Slot]; one != nil && one.writing != nil {
 		one.writing.gather.Propose(one.writing.proposals, one.child, m.Refused)
 		one.writing.proposals = nil
-		a.unhold(c, one.produce.orderKey(), m.Slot)
+		a.unhold(c, orderKeyOf(&one.produce), m.Slot)
 	}
 }
 
@@ -110,7 +111,7 @@ type orderKey struct {
 	partition              int32
 }
 
-func (m *Produce) orderKey() orderKey {
+func orderKeyOf(m *local.Produce) orderKey {
 	if m.Producer != nil && m.Producer.TransactionalID != "" {
 		return orderKey{transactionalID: m.Producer.TransactionalID}
 	}
@@ -118,7 +119,7 @@ func (m *Produce) orderKey() orderKey {
 }
 
 // produceRequest returns the equivalent produce request of a client, and the memory of its records in bytes.
-func (a *Actor) produceRequest(m Produce, now time.Time) (*protocol.Request, int64) {
+func (a *Actor) produceRequest(m local.Produce, now time.Time) (*protocol.Request, int64) {
 	records := make([]batch.Record, len(m.Records))
 	for i := range m.Records {
 		records[i] = recordOf(&m.Records[i], now)
@@ -143,7 +144,7 @@ func (a *Actor) produceRequest(m Produce, now time.Time) (*protocol.Request, int
 	return &protocol.Request{Header: header, Body: body}, int64(len(p.Records))
 }
 
-func batchOptions(producer *Producer) batch.Options {
+func batchOptions(producer *local.Producer) batch.Options {
 	if producer == nil {
 		return batch.Options{}
 	}
@@ -169,7 +170,7 @@ func recordOf(from *pull.Record, now time.Time) batch.Record {
 func (a *Actor) onWritten(c *kit.Context, m produce.Done) {
 	var key orderKey
 	if one := a.open[m.Slot]; one != nil {
-		key = one.produce.orderKey()
+		key = orderKeyOf(&one.produce)
 	}
 	a.written(m)
 	a.unhold(c, key, m.Slot)
@@ -181,7 +182,7 @@ func (a *Actor) written(m produce.Done) {
 		return
 	}
 	p := &m.Response.Topics[0].Partitions[0]
-	answer := Produced{Token: one.produce.Token, BaseOffset: p.BaseOffset}
+	answer := local.Produced{Token: one.produce.Token, BaseOffset: p.BaseOffset}
 	if code := protocol.Code(p.ErrorCode); code != protocol.None {
 		text := ""
 		if p.ErrorMessage != nil {

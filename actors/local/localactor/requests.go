@@ -1,4 +1,4 @@
-package local
+package localactor
 
 import (
 	"reflect"
@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/local"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -13,7 +14,7 @@ import (
 )
 
 // onRequest handles any other request as a connection does.
-func (a *Actor) onRequest(c *kit.Context, m Request) {
+func (a *Actor) onRequest(c *kit.Context, m local.Request) {
 	r, err := a.parse(m.Body)
 	if err != nil {
 		m.Refuse(err)
@@ -21,7 +22,7 @@ func (a *Actor) onRequest(c *kit.Context, m Request) {
 	}
 	response, task := api.Handle(a.options.Env, a.client, r)
 	if response != nil {
-		m.ReplyTo.Tell(Responded{Token: m.Token, Body: response})
+		m.ReplyTo.Tell(local.Responded{Token: m.Token, Body: response})
 		return
 	}
 	if api.Declines(a.options.Env, r.Body) {
@@ -57,6 +58,6 @@ func (a *Actor) parse(body kmsg.Request) (*protocol.Request, error) {
 
 func (a *Actor) onCalled(m request.Done) {
 	if one := a.take(m.Slot); one != nil {
-		one.request.ReplyTo.Tell(Responded{Token: one.request.Token, Body: m.Body})
+		one.request.ReplyTo.Tell(local.Responded{Token: one.request.Token, Body: m.Body})
 	}
 }

@@ -1,6 +1,6 @@
 //test:race
 
-package local_test
+package localactor_test
 
 import (
 	"strings"
@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/local"
+	"github.com/chronik-go/chronik/actors/local/localactor"
 	"github.com/chronik-go/chronik/actors/local/pull"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
@@ -39,7 +40,7 @@ func TestRecordsOfAnUnknownTransactionAreNotProposed(t *testing.T) {
 		system := kit.NewSystem(kit.SystemConfig{Dispatcher: &eager{}})
 		defer system.Shutdown()
 		caller := kittest.NewProbe(system, "caller")
-		system.Spawn("local", local.Spec(local.Options{
+		system.Spawn("local", localactor.Spec(localactor.Options{
 			Env: b.Env, Sessions: fetch.NewSessions(0, 1), Budget: kit.NewBudget(1 << 20), Listener: "test", Log: zerolog.Nop(),
 		})).Tell(local.Produce{
 			Topic: "orders", Records: []pull.Record{{Value: []byte("v")}}, ReplyTo: caller.Address,
@@ -64,7 +65,7 @@ func TestNoCallerWaitsLongerThanTheNodeAllows(t *testing.T) {
 		defer system.Shutdown()
 		caller := kittest.NewProbe(system, "caller")
 		begun := time.Now()
-		system.Spawn("local", local.Spec(local.Options{
+		system.Spawn("local", localactor.Spec(localactor.Options{
 			Env: b.Env, Sessions: fetch.NewSessions(0, 1), Budget: kit.NewBudget(1 << 20), Listener: "test",
 			Log: zerolog.Nop(),
 		})).Tell(local.Produce{

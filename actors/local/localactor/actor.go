@@ -1,4 +1,4 @@
-package local
+package localactor
 
 import (
 	"strconv"
@@ -6,6 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/local"
 	"github.com/chronik-go/chronik/actors/local/pull"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
@@ -46,8 +47,8 @@ type Actor struct {
 
 // pending is a request that waits for its child.
 type pending struct {
-	produce Produce // either produce or request is set
-	request Request
+	produce local.Produce // either produce or request is set
+	request local.Request
 	cost    int64 // bytes taken from the budget
 	child   kit.Address
 	writing *writing // nil unless it is a Produce
@@ -89,9 +90,9 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		c.OnReplace(a.holdings.Close)
-	case Produce:
+	case local.Produce:
 		a.onProduce(c, m)
-	case Request:
+	case local.Request:
 		a.onRequest(c, m)
 	case pull.Fetch:
 		a.pulls[c.Spawn(a.name("pull"), pull.FetchSpec(&a.pull, m))] = m
@@ -99,7 +100,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onWatch(c, m)
 	case pull.Next:
 		a.watches[watchKey{m.ReplyTo, m.Token}].Tell(m)
-	case Unwatch:
+	case local.Unwatch:
 		a.onUnwatch(watchKey{m.ReplyTo, m.Token})
 	case produce.Verified:
 		a.onVerified(c, m)

@@ -1,4 +1,4 @@
-package local
+package localactor
 
 import (
 	"fmt"
@@ -53,7 +53,7 @@ func (a *Actor) fail(c *kit.Context, number uint64) {
 	}
 	c.Stop(p.child)
 	if a.refuse(number, errFailed); p.writing != nil {
-		a.unhold(c, p.produce.orderKey(), number)
+		a.unhold(c, orderKeyOf(&p.produce), number)
 	}
 }
 
