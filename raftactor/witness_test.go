@@ -90,15 +90,12 @@ func TestWitnessKeepsWhatItKnows(t *testing.T) {
 	}
 }
 
-// TestWitnessForgetsTheReplicaBeforeIt though records that its log refers to are gone with their directory.
 func TestWitnessForgetsTheReplicaBeforeIt(t *testing.T) {
-	for what, at := range map[string]*wal.Location{"there": nil, "gone": {File: "/data/orders-0/0.log"}} {
-		w := newWorld(t, newSeed(t), vfs.NewMem(), nil)
-		w.hold(leftBehind(t, "", wal.Entry{Term: 6, Index: 11, Data: make([]byte, 1000), At: at}))
-		w.join(group.WitnessID(7))
-		if s := w.running(); s.Last != 0 {
-			t.Errorf("records are %s: got a witness that has %d entries, want one that waits for a leader", what, s.Last)
-		}
+	w := newWorld(t, newSeed(t), vfs.NewMem(), nil)
+	w.hold(leftBehind(t, "", wal.Entry{Term: 6, Index: 11, Data: make([]byte, 1000)}))
+	w.join(group.WitnessID(7))
+	if s := w.running(); s.Last != 0 {
+		t.Errorf("got a witness that has %d entries, want one that waits for a leader", s.Last)
 	}
 }
 

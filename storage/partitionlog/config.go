@@ -58,8 +58,6 @@ type Config struct {
 	// Handles bounds the open files and loaded indexes of all logs that share it; nil gives the log one of
 	// its own.
 	Handles *HandleCache
-	// Placer is ignored. The field remains because the supported API exposes it.
-	Placer *Placer
 
 	// shared and group are set by Shared.Attach.
 	shared *Shared

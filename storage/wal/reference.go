@@ -10,12 +10,6 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Location is the type of Entry.At, which the supported API exposes.
-type Location struct {
-	File     string // as the file system knows it; below Options.Root
-	Position int64
-}
-
 // referenceFixed is the size of the payload of a reference before the name of the file:
 //
 //	 0  length   u32   of the data

@@ -9,8 +9,6 @@ type Entry struct {
 	Type        uint8
 	Data        []byte
 	Sum         Sum // of the end of Data; only Append looks at it
-	// At is ignored: the log holds all data itself. The field remains because the supported API exposes it.
-	At *Location
 }
 
 // HardState has the term, the vote and the commit index that Raft must remember.

@@ -121,10 +121,6 @@ type ReassignPartition struct {
 type ReassignPartitions struct {
 	ID         image.TopicID
 	Partitions []Assignment
-	// Lost is ignored.
-	//
-	// Deprecated: only the members of a Raft group know what is lost. Use ForceReconfigure.
-	Lost []int32
 }
 
 // ForceReconfigure performs unclean recovery for partitions of one topic. It replaces Raft groups that have

@@ -120,7 +120,7 @@ func (f *file) resolve(t *testing.T, name string) *namedType {
 
 // targetOf returns the type whose definition belongs into the comment of an alias, or nil.
 func (p *pkg) targetOf(t *testing.T, alias *namedType) *namedType {
-	if !alias.Assign.IsValid() || !alias.Name.IsExported() || strings.Contains(alias.doc, "\nDeprecated: ") {
+	if !alias.Assign.IsValid() || !alias.Name.IsExported() {
 		return nil
 	}
 	return alias.file.resolve(t, alias.Name.Name)

@@ -30,9 +30,9 @@ var retiredNames = map[string]string{
 	"standing": "replica state", "visit": "connection statistics", "withheld": "delayed", "yielding": "witness removal",
 }
 
-// releasedNames contain a retired word, and have to stay because a release or a library has published them.
+// releasedNames contain a retired word, and have to stay because a stored format or a library has them.
 var releasedNames = []string{
-	"Founder", "Founders", "GetFounders", "Placer", // fields and methods that the supported API exposes
+	"Founder", "Founders", "GetFounders", // of the metadata's protobuf schema, and the fields that hold them
 	"Standing", "Succession", "GetSuccession", "PartitionSuccession", // generated from the metadata's protobuf schema
 	"SimpleVisitor", "DoVisitExtensionRangeNode", // of protocompile
 	"Visit", "VisitAll", // of package flag
@@ -66,7 +66,7 @@ func checkWords(t *testing.T, where, text string, retired ...map[string]string) 
 func TestCodeHasNoRetiredWords(t *testing.T) {
 	for _, d := range everything(t) {
 		for _, f := range d.files {
-			if f.generated || strings.HasPrefix(f.base(), "deprecated") {
+			if f.generated {
 				continue
 			}
 			checkWords(t, f.path, f.path, retiredWords, retiredNames)

@@ -1,6 +1,0 @@
-package link
-
-// Founder is an alias of InitialVoter.
-//
-// Deprecated: Use InitialVoter.
-type Founder = InitialVoter
