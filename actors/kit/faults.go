@@ -272,29 +272,11 @@ func (r *rule) matches(c *cell, message any) bool {
 		return false
 	}
 	if r.Message != "" && r.Message != "*" {
-		if !r.fitsType(typeOf(message), c.system.hooks.former) {
+		if fits, _ := path.Match(r.Message, typeOf(message)); !fits { // Add has checked the pattern.
 			return false
 		}
 	}
 	return r.matchesActor(c)
-}
-
-// fitsType reports whether the rule's message pattern matches a type name, in its current spelling or a
-// former one. former is SystemConfig.FormerPackages.
-func (r *rule) fitsType(name string, former map[string]string) bool {
-	current := strings.TrimLeft(name, "*")
-	stars := name[:len(name)-len(current)]
-	fits := func(spelling string) bool {
-		matched, _ := path.Match(r.Message, stars+spelling) // Add has checked the pattern
-		return matched
-	}
-	fitsInEitherPackage := func(spelling string) bool {
-		pkg, typ, _ := strings.Cut(spelling, ".")
-		formerPkg, renamed := former[pkg]
-		return fits(spelling) || renamed && fits(formerPkg+"."+typ)
-	}
-	formerType, renamed := former[current]
-	return fitsInEitherPackage(current) || renamed && fitsInEitherPackage(formerType)
 }
 
 // matchesActor reports whether the rule's path pattern matches c.
@@ -364,8 +346,7 @@ func typeOf(message any) string { return reflect.TypeOf(message).String() }
 type hooks struct {
 	trace  func(who Address, message any)
 	faults *Faults
-	former map[string]string // SystemConfig.FormerPackages
-	root   string            // SystemConfig.FaultRoot
+	root   string // SystemConfig.FaultRoot
 }
 
 // newHooks returns nil where there is nothing to call.
@@ -373,9 +354,7 @@ func newHooks(config *SystemConfig) *hooks {
 	if config.Trace == nil && config.Faults == nil {
 		return nil
 	}
-	return &hooks{
-		trace: config.Trace, faults: config.Faults, former: config.FormerPackages, root: config.FaultRoot,
-	}
+	return &hooks{trace: config.Trace, faults: config.Faults, root: config.FaultRoot}
 }
 
 func (h *hooks) handle(c *cell, message any) {

@@ -85,24 +85,6 @@ func TestFaultStrikesWhereItIsTold(t *testing.T) {
 	}
 }
 
-// A pattern fits the name that a message's package had before, too.
-func TestFaultsKnowFormerNamesOfPackages(t *testing.T) {
-	faults := &kit.Faults{}
-	system := kit.NewSystem(kit.SystemConfig{
-		Faults: faults, FormerPackages: map[string]string{"kit_test": "older"},
-	})
-	t.Cleanup(system.Shutdown)
-	probe := kittest.NewProbe(system, "top")
-	child := probe.Spawn(t, "worker-7", stepper(kit.OneByOne))
-	add(t, faults, kit.Fault{Path: "top/worker-*", Message: "another.step"})
-	add(t, faults, kit.Fault{Path: "top/worker-*", Message: "older.s*"})
-	child.Tell(step{number: 1, log: make(chan string, 10)})
-	kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
-	if seen := faults.List(); seen[0].Seen != 0 || seen[1].Seen != 1 {
-		t.Errorf("got %+v, want the second fault alone to have seen the message", seen)
-	}
-}
-
 // TestFaultInABatchStrikesAtItsMessage: what the loop has passed is handled, the rest refused.
 func TestFaultInABatchStrikesAtItsMessage(t *testing.T) {
 	_, faults, probe := faulty(t)

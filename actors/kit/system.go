@@ -35,11 +35,6 @@ type SystemConfig struct {
 	Faults *Faults
 	// FaultRoot is a second name by which Fault.Path can refer to the top-level actors of the system.
 	FaultRoot string
-	// FormerPackages keeps Fault.Message patterns working after a rename. It maps the current name of a
-	// package to its former name ("pkg" to "oldpkg"), or the current name of a message type to its former
-	// name ("pkg.New" to "pkg.Old", without a leading *). Both kinds of entry combine: with these two,
-	// "oldpkg.Old" matches as well.
-	FormerPackages map[string]string
 	// SlowAfter is the handling time above which a message is logged and counted as slow. Zero disables the
 	// check, and so does setting Dispatcher.
 	SlowAfter time.Duration
