@@ -254,7 +254,7 @@ func (o *Options) system() kit.SystemConfig {
 		Logger: o.Log, Metrics: o.registry, Trace: o.Trace, Faults: o.Faults, Clock: o.Clock,
 		FaultRoot: "broker",
 		SlowAfter: max(o.Config.Limits.HoldTime, 0), // unlimited is below 0
-		HangAfter: o.Config.Limits.HangTime, CountsProgress: true, Workers: int(o.Config.Limits.Workers),
+		HangAfter: o.Config.Limits.HangTime, Workers: int(o.Config.Limits.Workers),
 	}
 }
 

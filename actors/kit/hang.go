@@ -12,13 +12,9 @@ import (
 // HangPolicy says how long an actor may take for one message, and what follows if it takes longer. It has an
 // effect only with SystemConfig.HangAfter. The zero value sets no limit.
 //
-// Time in which the process did not run does not count. With SystemConfig.CountsProgress, time in which all
-// CPUs are taken counts less, down to a quarter, and the limit starts anew whenever the turn advances: at
-// Context.Advance, Context.Spawn, each message of Batch.All, and each call to a file system of package vfs.
-//
-// Without CountsProgress, a turn that computes gets 15 times the limit, a turn in a system call twice the
-// limit, and an actor with Disk 15 times the limit to open its files in Started. Telling these apart stops
-// the process for a time that grows with its goroutines.
+// Time in which the process did not run does not count, and time in which all CPUs are taken counts less,
+// down to a quarter. The limit starts anew whenever the turn advances: at Context.Advance, Context.Spawn,
+// each message of Batch.All, and each call to a file system of package vfs.
 type HangPolicy struct {
 	// After is the limit, if it is longer than SystemConfig.HangAfter.
 	After time.Duration

@@ -15,7 +15,7 @@ import (
 func TestATurnHangsOnlyWhileItDoesNotAdvance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer // The watchdog writes it, and the test reads it while all goroutines wait.
-		system := kit.NewSystem(kit.SystemConfig{Logger: zerolog.New(&log), HangAfter: hangAfter, CountsProgress: true})
+		system := kit.NewSystem(kit.SystemConfig{Logger: zerolog.New(&log), HangAfter: hangAfter})
 		defer system.Shutdown()
 		steps := make(chan struct{})
 		defer close(steps)
@@ -51,7 +51,7 @@ func TestATurnHangsOnlyWhileItDoesNotAdvance(t *testing.T) {
 
 func TestTheProgressOfAnotherActorHidesNoHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		system := kit.NewSystem(kit.SystemConfig{HangAfter: hangAfter, CountsProgress: true})
+		system := kit.NewSystem(kit.SystemConfig{HangAfter: hangAfter})
 		defer system.Shutdown()
 		for name, pause := range map[string]time.Duration{"slow": time.Second, "hung": time.Minute} {
 			worker := spec(func(c *kit.Context) {

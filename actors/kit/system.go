@@ -41,9 +41,6 @@ type SystemConfig struct {
 	// HangAfter is the handling time above which an actor with a HangPolicy hangs. Zero disables the policies.
 	// A Dispatcher must then not run turns inside Schedule.
 	HangAfter time.Duration
-	// CountsProgress makes a hang the absence of progress: a turn may last for any time while it advances, and
-	// gets no more time for computing or for being in a system call. See HangPolicy.
-	CountsProgress bool
 	// ShutdownTimeout is how long Shutdown waits for the actors to stop. The default is 30 s.
 	ShutdownTimeout time.Duration
 }
@@ -70,7 +67,6 @@ type System struct {
 	watchdog        *watchdog
 	progressClock   Clock
 	hangAfter       time.Duration
-	countsProgress  bool
 	fencing         sync.Mutex // is held while a cell is taken from its turn
 	fencedTurns     atomic.Int32
 	diskSlow        atomic.Bool
@@ -105,7 +101,7 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 	s := &System{
 		actors: actors, log: config.Logger, metrics: newMetrics(config.Metrics), clock: config.Clock,
 		dispatcher: config.Dispatcher, onFailure: config.OnFailure, hooks: newHooks(&config),
-		shutdownTimeout: config.ShutdownTimeout, hangAfter: config.HangAfter, countsProgress: config.CountsProgress,
+		shutdownTimeout: config.ShutdownTimeout, hangAfter: config.HangAfter,
 	}
 	if config.Name != "" {
 		s.log = s.log.With().Str("system", config.Name).Logger()

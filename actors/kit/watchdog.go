@@ -85,15 +85,14 @@ const (
 
 // observation is what the watchdog has seen of a worker's message. Only the watchdog uses it.
 type observation struct {
-	number   uint64            // of the turn
-	noted    uint64            // currentMessage.tick
-	first    uint64            // the tick before the message was first seen
-	watcher  *liveness.Watcher // nil until the turn is long
-	still    time.Duration     // for how long the turn has had a CPU without advancing
-	examined int               // see examineStack
-	slow     bool
-	hung     bool
-	fenced   bool
+	number  uint64            // of the turn
+	noted   uint64            // currentMessage.tick
+	first   uint64            // the tick before the message was first seen
+	watcher *liveness.Watcher // nil until the turn is long
+	still   time.Duration     // for how long the turn has had a CPU without advancing
+	slow    bool
+	hung    bool
+	fenced  bool
 }
 
 // newWatchdog returns nil if there is nothing to check.
@@ -273,9 +272,6 @@ func (d *watchdog) running(now uint64) (turns []runningTurn, queued bool) {
 // examine decides whether a turn hangs, and returns the function that logs a new hang, or nil. credit is how
 // much of the last tick counts against the turn.
 func (d *watchdog) examine(t runningTurn, credit time.Duration, stacks *stacks) (log func()) {
-	if !d.system.countsProgress {
-		return t.examineStack(stacks)
-	}
 	switch {
 	case t.watcher == nil:
 		t.watcher, t.still = liveness.Watch(t.goroutine), t.held
