@@ -118,9 +118,8 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 		OAuth:  r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(), Tests: r.options.Faults != nil,
 		HasLogins:     func() bool { return r.policy.State().HasLogins() },
 		ListenerUsers: r.security.listenerUsers.Names(),
+		Registry:      r.security.consoleRegistry, EventReader: r.eventReader(),
 	}
-	*console.RegistryOf(host) = r.security.consoleRegistry
-	console.SetEventReader(host, r.eventReader())
 	r.pages = r.options.Pages(host)
 	return r.pages
 }

@@ -78,7 +78,7 @@ func (cs *coordinators) groupsSpec() kit.Spec {
 			MaxMetadataBytes: int(settings.OffsetMetadataBytes),
 		},
 		CleanupInterval: settings.RetentionCheckInterval,
-		Low:             partition.LacksSpace,
+		Low:             (*partition.Replica).LacksSpace,
 		Loaded:          &cs.groups,
 		Log:             cs.options.Log,
 	})
@@ -114,7 +114,7 @@ func (cs *coordinators) transactionsSpec() kit.Spec {
 			Metadata:        cs.env.Metadata,
 			Brokers:         cs.env.Brokers,
 			Leader:          cs.view.leaderOf,
-			Low:             partition.LacksSpace,
+			Low:             (*partition.Replica).LacksSpace,
 			Metrics:         coordinator.NewMetrics(cs.options.registry),
 		},
 		Loaded: &cs.transactions,
@@ -135,7 +135,7 @@ func (r *resources) sharesSpec() kit.Spec {
 		Settings: func(group string) deadletter.Settings {
 			return shares.DLQSettingsOf(configs(group), env.Layers(env.Image(), nil))
 		},
-		Links: r.links(), Low: partition.LacksSpace, Metrics: deadletter.NewMetrics(r.options.registry),
+		Links: r.links(), Low: (*partition.Replica).LacksSpace, Metrics: deadletter.NewMetrics(r.options.registry),
 		Log: r.options.Log,
 	}
 	return shares.Spec(shares.Options{

@@ -10,7 +10,7 @@ import (
 func (r *resources) meterCrossRack(sessions *fetch.Sessions) {
 	sources := crossrack.Sources{
 		Rack:          r.options.Config.Rack,
-		ConsumerBytes: func() uint64 { return fetch.CrossRackBytes(sessions) },
+		ConsumerBytes: func() uint64 { return sessions.CrossRackBytes() },
 		RackOf: func(node int32) (string, bool) {
 			if broker := r.current.Image().Broker(node); broker != nil {
 				return broker.Rack, true
@@ -21,6 +21,6 @@ func (r *resources) meterCrossRack(sessions *fetch.Sessions) {
 	if r.peers != nil {
 		sources.PeerBytes = func() map[int32]uint64 { return link.Traffic(r.peers) }
 	}
-	fetch.SetRack(sessions, sources.Rack)
+	sessions.SetRack(sources.Rack)
 	r.options.registry.MustRegister(crossrack.NewCollector(sources))
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition/refetch"
 	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/internal/pemfile"
@@ -172,7 +173,7 @@ func (r *resources) prepareRequests() {
 	budget := kit.NewBudget(int64(limits.RequestMemory))
 	sessions := fetch.NewSessions(int(limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.budgets.memory.cache)
-	fetch.SetAccount(sessions, account)
+	sessions.SetAccount(account)
 	r.meterCrossRack(sessions)
 	env := r.env()
 	r.shared = &conn.Shared{
@@ -180,7 +181,7 @@ func (r *resources) prepareRequests() {
 		Metrics: conn.NewMetrics(r.options.registry, sessions, budget), Faults: r.options.RequestFaults,
 	}
 	r.report.Account, r.report.Mirrors = account, &progress.Board{Env: env}
-	r.report.DropAbandoned = func() { fetch.DropAbandoned(sessions, env.Now()) }
+	r.report.DropAbandoned = func() { sessions.DropAbandoned(env.Now()) }
 	r.options.registry.MustRegister(r.report.Mirrors)
 	r.coordinators = coordinators{
 		options: &r.options, view: &r.clusterView, env: env, account: account,
@@ -247,7 +248,11 @@ func (r *resources) env() *request.Env {
 		Transactions: r.child(nameTransactions),
 		Telemetry:    r.child(nameTelemetry),
 		Shares:       r.child(nameShares),
+		Mirrors:      r.child(nameMirrors),
 		Disk:         r.storage.shards,
+		Moves:        r.report.Moves,
+		Activity:     new(activity.Table),
+		IsOn:         r.isOn,
 		Settings: request.Settings{
 			RequestTimeout: settings.Limits.RequestTime,
 			ProduceTimeout: settings.Limits.ProduceTime,
@@ -263,11 +268,7 @@ func (r *resources) env() *request.Env {
 		ClusterAccess: clusterAccess(r.policy),
 		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}
-	request.RecordActivity(env)
-	request.SetFeatures(env, r.isOn)
-	request.FollowHandover(env)
-	request.SetMirrors(env, r.child(nameMirrors))
-	request.SetMoves(env, r.report.Moves)
+	env.FollowHandover()
 	env.Audit = audit.NewRecorder(r.child(nameAudit))
 	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{
 		Now: r.system.Now, Metrics: r.options.registry,

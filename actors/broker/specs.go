@@ -157,7 +157,7 @@ func (r *resources) auditSpec() kit.Spec {
 	topic := &audit.Topic{
 		On:    func() bool { return r.policy.Config().Audit.Topic },
 		Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders,
-		Metadata: env.Metadata, Low: partition.LacksSpace, Links: r.links(),
+		Metadata: env.Metadata, Low: (*partition.Replica).LacksSpace, Links: r.links(),
 	}
 	return audit.Spec(audit.Options{
 		Node: env.NodeID, Recorder: env.Audit, Topic: topic, Log: r.options.Log,

@@ -6,9 +6,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
-// History returns a reader of the cluster's history with the permissions of who. It is not a method of Host,
-// because the types of package history would then be part of the supported API.
-func History(h *Host, who Person) history.Reader {
+// History returns a reader of the cluster's history with the permissions of who.
+func (h *Host) History(who Person) history.Reader {
 	return history.Reader{
 		Env: h.Env, Local: h.Actor, Links: h.Links, Who: tunnel.Client(who),
 		MayDescribe: func(resource acl.Resource) bool { return h.May(who, acl.Describe, resource) },

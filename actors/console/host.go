@@ -46,8 +46,8 @@ type Host struct {
 	// ListenerUsers names the users whose passwords are in the node's configuration.
 	ListenerUsers []string
 
-	registry Registry
-	events   eventlog.Reader
+	Registry    Registry
+	EventReader eventlog.Reader // of the events of the cluster
 }
 
 // IsOpen reports whether there is no authentication, so that pages serve only local browsers, as Nobody.

@@ -77,10 +77,6 @@ func OpenExternalRegistry(settings config.ExternalRegistry) (r Registry, err err
 	return r, nil
 }
 
-// RegistryOf returns the registry of a host. It is not an exported field of Host, because Registry would then
-// be part of the supported API.
-func RegistryOf(h *Host) *Registry { return &h.registry }
-
 // Name returns NoRegistry, BuiltInRegistry or the URL of the external registry.
 func (r *Registry) Name() string {
 	switch {

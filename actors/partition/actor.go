@@ -228,7 +228,7 @@ func (a *Actor) publish(c *kit.Context) bool {
 	if next.movedFrom(before) {
 		a.waiters.wakeAll()
 		a.unwatch(c)
-		if IsCopying(a.replica) {
+		if a.replica.IsCopying() {
 			a.options.Mirrors.Tell(CopyLed{})
 		}
 	}

@@ -19,7 +19,7 @@ func copied(b batch.Batch, at protocol.Offset, session uint64) AppendCopied {
 
 func (b *bench) failOver() {
 	b.t.Helper()
-	for target := (image.Copy{Phase: image.Promoted, Since: 5}); !CopyStateOf(b.replica).Reached(&target); {
+	for target := (image.Copy{Phase: image.Promoted, Since: 5}); !b.replica.CopyState().Reached(&target); {
 		b.do(ApproachCopy{Target: target})
 	}
 }
@@ -87,12 +87,12 @@ func TestASealedPartitionForksAlthoughItHasMissedTheTimeOfFollowing(t *testing.T
 		b.do(Append{Batch: transactional(7, 0, 0), Verification: b.verified(7, 0, 0)})
 		b.do(ApproachCopy{Target: image.Copy{Phase: image.Sealed, Since: 6, Frozen: test.isTruncated}})
 		if test.isTruncated {
-			SetTruncation(b.replica, image.Partition{Truncation: &image.Truncation{Since: 6, End: 3}})
+			b.replica.SetTruncation(image.Partition{Truncation: &image.Truncation{Since: 6, End: 3}})
 		}
-		for test.target.Since = 9; !CopyStateOf(b.replica).Reached(&test.target); {
+		for test.target.Since = 9; !b.replica.CopyState().Reached(&test.target); {
 			b.do(ApproachCopy{Target: test.target})
 		}
-		got := DescribeCopy(b.replica)
+		got := b.replica.DescribeCopy()
 		hasForked := got.State.Fork.Offset == 3 && got.State.Fork.Stable == 2 &&
 			got.State.Cluster == test.target.Cluster
 		if hasForked != test.forks || got.Open == test.forks ||
@@ -108,11 +108,11 @@ func TestAPartitionKeepsItsSourceIfItsMirrorIsRemovedDuringADiscard(t *testing.T
 	b.follow()
 	b.failOver()
 	b.do(ApproachCopy{Target: image.Copy{Phase: image.Following, Since: 6, Frozen: true, Discards: true}})
-	SetTruncation(b.replica, image.Partition{Truncation: &image.Truncation{Since: 6, End: 2}})
-	for target := (image.Copy{Since: 9}); !CopyStateOf(b.replica).Reached(&target); {
+	b.replica.SetTruncation(image.Partition{Truncation: &image.Truncation{Since: 6, End: 2}})
+	for target := (image.Copy{Since: 9}); !b.replica.CopyState().Reached(&target); {
 		b.do(ApproachCopy{Target: target})
 	}
-	if got := CopyStateOf(b.replica); got.Cluster != "source" || got.Fork.Offset != 2 || got.Last.Next != 2 {
+	if got := b.replica.CopyState(); got.Cluster != "source" || got.Fork.Offset != 2 || got.Last.Next != 2 {
 		t.Errorf("got %+v with %+v, want the fork from the source at offset 2", got, got.Fork)
 	}
 }

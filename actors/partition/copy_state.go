@@ -85,8 +85,8 @@ const maxListedTransactions = 100
 // noCopyState is the state of an ordinary partition.
 var noCopyState = new(CopyState)
 
-// CopyStateOf returns the applied state of a replica, which must not be changed. Its Last may be outdated.
-func CopyStateOf(r *Replica) *CopyState {
+// CopyState returns the applied state of a replica, which must not be changed. Its Last may be outdated.
+func (r *Replica) CopyState() *CopyState {
 	if state := r.copyState.Load(); state != nil {
 		return state
 	}
@@ -107,8 +107,8 @@ type CopyDescription struct {
 }
 
 // DescribeCopy describes a replica whose log is open.
-func DescribeCopy(r *Replica) CopyDescription {
-	state := CopyStateOf(r) // It comes first: a batch may be applied between the two, and then a seal.
+func (r *Replica) DescribeCopy() CopyDescription {
+	state := r.CopyState() // It comes first: a batch may be applied between the two, and then a seal.
 	view := r.View()
 	description := CopyDescription{
 		State: *state, Stable: view.LastStable(), End: view.End(), Start: view.Start(), Damaged: r.IsDamaged(),
@@ -144,9 +144,9 @@ func (s *CopyState) hasLost(target *image.Copy, partition int32, start protocol.
 }
 
 // IsCopying reports whether the replica's log or topic is read-only because of a mirror in either direction.
-func IsCopying(r *Replica) bool {
+func (r *Replica) IsCopying() bool {
 	target := r.Config().Copy
-	return CopyStateOf(r).Phase != image.Writable || target.Follows() || target.Is(image.Sealed)
+	return r.CopyState().Phase != image.Writable || target.Follows() || target.Is(image.Sealed)
 }
 
 // Restoring reports whether a restore from a backup has yet to bring back records of the partition. The

@@ -95,14 +95,14 @@ func (o *Options) RemoveLeftover(name string, topicID image.TopicID, log *partit
 
 // HoldCheckpoints keeps a replica from writing checkpoints, or ends that. Its WAL so keeps the entries that
 // follow a snapshot. A restart of the replica's actor ends it too.
-func HoldCheckpoints(r *Replica, hold bool) { r.holding.Store(hold) }
+func (r *Replica) HoldCheckpoints(hold bool) { r.holding.Store(hold) }
 
 // HasStopped reports whether the Raft group of a replica has stopped after a Delete. Deleted says so too, but
 // may arrive after the news that the actor has terminated.
-func HasStopped(r *Replica) bool { return r.stopped.Load() }
+func (r *Replica) HasStopped() bool { return r.stopped.Load() }
 
 // CheckpointIndex returns the Raft index of the last checkpoint of a replica, or 0.
-func CheckpointIndex(r *Replica) uint64 {
+func (r *Replica) CheckpointIndex() uint64 {
 	if status := r.status.Load(); status != nil {
 		return status.View().Checkpoint
 	}
@@ -110,7 +110,7 @@ func CheckpointIndex(r *Replica) uint64 {
 }
 
 // IsWhole reports whether a replica has everything that was committed when it started, without known damage.
-func IsWhole(r *Replica) bool {
+func (r *Replica) IsWhole() bool {
 	status := r.status.Load()
 	return status != nil && status.View().CaughtUp && r.Log() != nil && !r.IsDamaged() && !r.Offline() &&
 		r.shard.Offline() == nil

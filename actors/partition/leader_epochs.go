@@ -49,7 +49,7 @@ func (r *Replica) appliedEpochEnd(view *partitionlog.View, asked, current protoc
 	return recorded, view.End()
 }
 
-func (r *Replica) baseTerm() uint64 { return max(r.BaseTerm, CopyStateOf(r).BaseTerm) }
+func (r *Replica) baseTerm() uint64 { return max(r.BaseTerm, r.CopyState().BaseTerm) }
 
 // copyEpoch returns the epoch that the leader of a term gives to copied records, after a record with the
 // epoch latest. It is the term itself if the topic is no copy, or if clients have written to the partition.

@@ -111,7 +111,7 @@ func (r *Replica) Sent(region partitionlog.Region, from protocol.Offset) {
 }
 
 // SentToConsole is Sent for a fetch of the console, which counts in the topic's metrics but not as Usage.
-func SentToConsole(r *Replica, region partitionlog.Region, from protocol.Offset) {
+func (r *Replica) SentToConsole(region partitionlog.Region, from protocol.Offset) {
 	r.countSent(region, from)
 }
 

@@ -43,7 +43,7 @@ func (r *Replica) AwaitsRepair() bool { return r.hasPeers() && r.IsDamaged() }
 // IsDamaged reports whether the log is open and has known damage.
 func (r *Replica) IsDamaged() bool {
 	log := r.Log()
-	return log != nil && partitionlog.ConditionOf(log) != partitionlog.Intact
+	return log != nil && log.Condition() != partitionlog.Intact
 }
 
 var _ applier.Recopier = (*Machine)(nil)

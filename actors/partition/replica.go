@@ -186,14 +186,14 @@ func (r *Replica) Reconfigure(config *Config) {
 
 // publishLog is called by the machine once its log is open.
 func (r *Replica) publishLog(log *partitionlog.Log) {
-	partitionlog.HoldCompaction(log, func() protocol.Offset { return HoldOf(r).Stable })
+	log.HoldCompaction(func() protocol.Offset { return r.Hold().Stable })
 	r.log.Store(log)
 	r.changes.Changed()
 }
 
-// ChangesOf returns the source that reports each change of a replica's log, leadership or config, before the
-// change is acknowledged. It is no method, because those of Replica are part of the supported API.
-func ChangesOf(r *Replica) *watchlist.Source { return &r.changes }
+// Changes returns the source that reports each change of a replica's log, leadership or config, before the
+// change is acknowledged.
+func (r *Replica) Changes() *watchlist.Source { return &r.changes }
 
 // clearLeadership is called by a state machine that was rebuilt from its last checkpoint, and is about to
 // publish a shorter log than readers have seen. Its group has reported the loss of leadership, and will

@@ -27,18 +27,18 @@ func SkipEntry(machine []byte, entries []applier.Entry, term uint64) []byte {
 
 // SkipFormer makes a new replica append a SkipEntry if it seeds the group of a partition. It appends one more
 // for each former group that its log has not reached, since those may have skipped too.
-func SkipFormer(r *Replica, p image.Partition) {
+func (r *Replica) SkipFormer(p image.Partition) {
 	r.skipsAfter = func(term uint64) int { return max(1, image.GroupsAfter(p, term)) }
 }
 
 // MayHaveUnapplied reports whether a replica lacks a leader that would tell it which entries to apply.
-func MayHaveUnapplied(r *Replica) bool {
+func (r *Replica) MayHaveUnapplied() bool {
 	status := r.status.Load()
 	return r.Leadership().Node == NoLeader && (status == nil || status.HasLog())
 }
 
 // IsStalled reports whether a replica is salvaged, and has waited in vain for a leader.
-func IsStalled(r *Replica) bool {
+func (r *Replica) IsStalled() bool {
 	status := r.status.Load()
 	return status != nil && status.Stall() != 0
 }

@@ -50,16 +50,16 @@ type TruncationOffer struct {
 	Replica   image.ReplicaID `json:"replica"`
 	Leads     bool            `json:"leads,omitempty"`
 	LogEnd    protocol.Offset `json:"log_end"`
-	End       protocol.Offset `json:"end"`               // at most that of the request; see partitionlog.TruncationPoint
+	End       protocol.Offset `json:"end"`               // at most that of the request; see partitionlog.Log.TruncationPoint
 	Differs   bool            `json:"differs,omitempty"` // The log lacks TruncationRequest.Last.
 }
 
 // OfferTruncation returns false if the replica, which may be nil, is not frozen yet.
-func OfferTruncation(r *Replica, request *TruncationRequest) (offer TruncationOffer, ready bool) {
+func (r *Replica) OfferTruncation(request *TruncationRequest) (offer TruncationOffer, ready bool) {
 	if r == nil || r.Group != request.Group || r.offline.Load() {
 		return offer, false
 	}
-	state, log := CopyStateOf(r), r.Log()
+	state, log := r.CopyState(), r.Log()
 	if log == nil || request.Since != 0 && (!state.Frozen || state.Since != request.Since) {
 		return offer, false
 	}
@@ -71,7 +71,7 @@ func OfferTruncation(r *Replica, request *TruncationRequest) (offer TruncationOf
 			view.EpochAt(last.Base) != last.Epoch,
 	}
 	if !offer.Differs && (!r.IsDamaged() || request.End >= view.End()) {
-		offer.End = partitionlog.TruncationPoint(log, logTruncation(request.End, request.Open))
+		offer.End = log.TruncationPoint(logTruncation(request.End, request.Open))
 	}
 	return offer, true
 }
@@ -90,11 +90,11 @@ func logTruncation(end protocol.Offset, open []image.OpenTransaction) partitionl
 type Hold struct{ Start, Stable protocol.Offset }
 
 // SetHold replaces the hold of a replica, or with nil ends it.
-func SetHold(r *Replica, hold *Hold) { r.truncation.hold.Store(hold) }
+func (r *Replica) SetHold(hold *Hold) { r.truncation.hold.Store(hold) }
 
-// HoldOf returns what a replica has to keep for a cut, for the end of a drill, or for its truncation.
-func HoldOf(r *Replica) Hold {
-	state, target := CopyStateOf(r), r.Config().Copy
+// Hold returns what a replica has to keep for a cut, for the end of a drill, or for its truncation.
+func (r *Replica) Hold() Hold {
+	state, target := r.CopyState(), r.Config().Copy
 	hold := *cmp.Or(r.truncation.hold.Load(), &Hold{math.MaxInt64, math.MaxInt64})
 	switch {
 	case state.Frozen || target.IsFrozen():
@@ -117,7 +117,7 @@ type truncationState struct {
 }
 
 // SetTruncation gives a new replica the last truncation of its partition.
-func SetTruncation(r *Replica, p image.Partition) { r.truncation.order = p.Truncation }
+func (r *Replica) SetTruncation(p image.Partition) { r.truncation.order = p.Truncation }
 
 // truncate has the actor of a replica truncate the log that its group is about to adopt.
 type truncate struct{}
@@ -180,7 +180,7 @@ func (o *Options) truncated(r *Replica, s wal.State) (_ wal.State, err error) {
 	if s.Group < order.Group && order.Count > 1 { // An unclean recovery has taken a log from before two of them.
 		truncation = partitionlog.Truncation{}
 	}
-	state, err := partitionlog.Truncated(m.log, truncation)
+	state, err := m.log.Truncated(truncation)
 	m.shares.Truncate(partitionlog.DescribeState(state).End)
 	if s.Checkpoint.Machine = encodeState(state, &m.tables); len(entries) > 0 {
 		last := entries[len(entries)-1]
@@ -212,7 +212,7 @@ func (p *Preparer) guardFrozen(request any) (answer applier.Prepared, closed boo
 // readFrozenShares answers with the start offset of a share group, which is final once the freeze is applied.
 // An ordinary read would be an entry after the freeze, which only some seeds might have.
 func (p *Preparer) readFrozenShares(r ReadShares) applier.Prepared {
-	if !r.Summary || CopyStateOf(p.replica).Number != p.copy.Number {
+	if !r.Summary || p.replica.CopyState().Number != p.copy.Number {
 		return applier.Prepared{Err: errFrozen}
 	}
 	read := SharesRead{Epoch: p.epoch}

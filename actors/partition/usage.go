@@ -23,14 +23,14 @@ type Usage struct {
 	produces uint64
 }
 
-// UsageOf returns what clients have written to a replica as the leader, and have read from it.
-func UsageOf(r *Replica) Usage {
+// Usage returns what clients have written to a replica as the leader, and have read from it.
+func (r *Replica) Usage() Usage {
 	u := &r.usage
 	return Usage{u.bytesIn.Load(), u.recordsIn.Load(), u.bytesOut.Load(), u.recordsOut.Load(), u.produces.Load()}
 }
 
 // CountProduce counts a produce request and its latency.
-func CountProduce(r *Replica, took time.Duration) {
+func (r *Replica) CountProduce(took time.Duration) {
 	r.usage.produces.Add(1<<latencyBits + uint64(max(took.Microseconds(), 0)))
 }
 

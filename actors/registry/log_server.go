@@ -148,7 +148,7 @@ func (s *logServer) append(c *kit.Context, p proposal, at protocol.Offset, paylo
 	switch {
 	case err != nil:
 		refuse(p.call, err)
-	case partition.LacksSpace(p.replica):
+	case p.replica.LacksSpace():
 		refuse(p.call, errDiskLow)
 	case have < want:
 		p.call.Refuse(fmt.Errorf("%d replicas of %s are in sync, and %d have to be", have, Topic, want))

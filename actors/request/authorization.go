@@ -61,7 +61,7 @@ func (e *Env) RefusalInGroup(c Client, group string, operation acl.Operation, on
 
 // noteDenial records a denial if it is one that stops a consumer.
 func (e *Env) noteDenial(c Client, group string, operation acl.Operation, on acl.Resource) {
-	if e.activity == nil || operation != acl.Read && operation != acl.Describe {
+	if e.Activity == nil || operation != acl.Read && operation != acl.Describe {
 		return
 	}
 	denial := activity.Denial{
@@ -76,7 +76,7 @@ func (e *Env) noteDenial(c Client, group string, operation acl.Operation, on acl
 	default:
 		return
 	}
-	e.activity.Denied(e.Now(), denial)
+	e.Activity.Denied(e.Now(), denial)
 }
 
 // authorizationErrors maps each resource type to its authorization error.

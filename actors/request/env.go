@@ -71,40 +71,22 @@ type Env struct {
 	// If Lost is nil, no replica counts as lost.
 	Lost func(group wal.GroupID, replica uint64) bool
 
-	// Embedding programs can reach an Env, so a field or a method for activity would become supported API.
-	activity *activity.Table
-	moves    *mover.Table
-	mirrors  kit.Address
+	// Activity has what consumers do on this node. It is nil if that is not recorded.
+	Activity *activity.Table
+	// Moves has the shards of the node, and the moves between them. It is nil if the node has only Disk.
+	Moves *mover.Table
+	// Mirrors is the actor mirrors.
+	Mirrors kit.Address
+	// IsOn reports whether a feature that owns system topics is on.
+	IsOn func(systemtopics.Feature) bool
+
 	handover *handover
-	isOn     func(systemtopics.Feature) bool
 }
 
-// RecordActivity makes the handlers that use env record what consumers do. Call it before env is shared.
-func RecordActivity(env *Env) { env.activity = new(activity.Table) }
-
-// Activity returns what consumers do on this node, or nil if that is not recorded.
-func Activity(env *Env) *activity.Table { return env.activity }
-
-// SetFeatures tells the handlers that use env which features are on. Call it before env is shared.
-func SetFeatures(env *Env, isOn func(systemtopics.Feature) bool) { env.isOn = isOn }
-
-// GuardOf is controller.GuardOf for the features of SetFeatures.
-func GuardOf(env *Env, i *image.Image, topic *image.Topic) *systemtopics.Topic {
-	return controller.GuardOf(i, topic, env.isOn)
+// GuardOf is controller.GuardOf for the features that are on.
+func (e *Env) GuardOf(i *image.Image, topic *image.Topic) *systemtopics.Topic {
+	return controller.GuardOf(i, topic, e.IsOn)
 }
-
-// SetMoves tells the handlers that use env the shards of the node, and the moves between them. Call it before
-// env is shared.
-func SetMoves(env *Env, moves *mover.Table) { env.moves = moves }
-
-// Moves returns the table of SetMoves, or nil if the node has only Env.Disk.
-func Moves(env *Env) *mover.Table { return env.moves }
-
-// SetMirrors tells the handlers that use env the address of the actor mirrors. Call it before env is shared.
-func SetMirrors(env *Env, mirrors kit.Address) { env.mirrors = mirrors }
-
-// Mirrors returns the address of SetMirrors.
-func Mirrors(env *Env) kit.Address { return env.mirrors }
 
 // Disk reports the free space of the node.
 type Disk interface {
@@ -212,21 +194,8 @@ type Client struct {
 	// further tokens.
 	Token bool
 
-	connection *coordinatorkit.Connection // An exported field would become supported API.
-}
-
-// WithConnection returns the client of a request that has come over a connection, which may be nil.
-func WithConnection(c Client, connection *coordinatorkit.Connection) Client {
-	c.connection = connection
-	return c
-}
-
-// ConnectionOf returns the connection of WithConnection, or zero.
-func ConnectionOf(c Client) coordinatorkit.Connection {
-	if c.connection == nil {
-		return coordinatorkit.Connection{}
-	}
-	return *c.connection
+	// Connection is the one over which the request has come, or nil.
+	Connection *coordinatorkit.Connection
 }
 
 // Record adds an event about client c to the audit log; audit.Event explains the arguments. outcome is

@@ -32,18 +32,18 @@ type handoverAt struct {
 }
 
 // SendsAway reports whether a request gets no ordinary answer, because its client is to bootstrap again.
-func SendsAway(env *Env, client *Client, key kmsg.Key) bool {
-	if env.handover == nil {
+func (e *Env) SendsAway(client *Client, key kmsg.Key) bool {
+	if e.handover == nil {
 		return false
 	}
-	current := env.Image()
+	current := e.Image()
 	if current.Format() < image.MirrorFormat {
 		return false
 	}
-	last := env.handover.last.Load()
+	last := e.handover.last.Load()
 	if last == nil || last.image != current {
 		last = &handoverAt{current, image.IsHandedOver(current)}
-		env.handover.last.Store(last)
+		e.handover.last.Store(last)
 	}
 	if !last.isHandedOver || client.ID == CommandClientID || client.ID == MirrorClientID ||
 		client.Software == CommandClientID ||
@@ -62,5 +62,5 @@ func SendsAway(env *Env, client *Client, key kmsg.Key) bool {
 	return false
 }
 
-// FollowHandover lets SendsAway work for env. Call it before env is shared.
-func FollowHandover(env *Env) { env.handover = new(handover) }
+// FollowHandover lets SendsAway work for e. Call it before e is shared.
+func (e *Env) FollowHandover() { e.handover = new(handover) }

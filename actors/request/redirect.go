@@ -9,24 +9,24 @@ import (
 )
 
 // IsStalled reports whether this node is stalled, and therefore sends its clients elsewhere.
-func IsStalled(env *Env) bool { return env.IsUnfit(env.NodeID) }
+func (e *Env) IsStalled() bool { return e.IsUnfit(e.NodeID) }
 
 // Redirects reports whether this node refuses the requests for a partition because it is stalled. It still
 // attempts them if it is the leader and the other nodes could not elect one. replica may be nil.
-func Redirects(env *Env, replica *partition.Replica) bool {
-	if !IsStalled(env) {
+func (e *Env) Redirects(replica *partition.Replica) bool {
+	if !e.IsStalled() {
 		return false
 	}
 	if replica == nil || !replica.Leadership().Ready {
 		return true
 	}
-	p, exists := env.Image().Topic(replica.Topic).Partition(replica.Partition)
+	p, exists := e.Image().Topic(replica.Topic).Partition(replica.Partition)
 	if !exists {
 		return true
 	}
 	voters, working := slices.Concat(p.Brokers(), image.BrokersOf(p.Witnesses())), 0
 	for _, broker := range voters {
-		if env.Serves(broker) {
+		if e.Serves(broker) {
 			working++
 		}
 	}
@@ -34,14 +34,14 @@ func Redirects(env *Env, replica *partition.Replica) bool {
 }
 
 // RedirectsKey is Redirects for the coordinator of a key of an internal topic.
-func RedirectsKey(env *Env, topic, key string) bool {
-	if !IsStalled(env) {
+func (e *Env) RedirectsKey(topic, key string) bool {
+	if !e.IsStalled() {
 		return false
 	}
-	internal := env.Image().Topic(topic)
+	internal := e.Image().Topic(topic)
 	if internal == nil {
 		return true
 	}
 	index := coordinatorkit.PartitionOf(key, int32(len(internal.Partitions)))
-	return Redirects(env, env.Replicas.Lookup(topic, index))
+	return e.Redirects(e.Replicas.Lookup(topic, index))
 }

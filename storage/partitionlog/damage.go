@@ -215,8 +215,8 @@ func (s *Shared) noteProgress(reached int64, furthest *int64) {
 	}
 }
 
-// ConditionOf returns the condition of the log. Any goroutine may call it.
-func ConditionOf(l *Log) Condition {
+// Condition returns the condition of the log. Any goroutine may call it.
+func (l *Log) Condition() Condition {
 	if l.files.shared == nil {
 		return Intact
 	}

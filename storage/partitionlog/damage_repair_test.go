@@ -308,8 +308,8 @@ func TestDamageBeyondTheBoundAsksForANewCopy(t *testing.T) {
 	for i := range int64(maxDamage) {
 		shared.damage[damageKey{from: i}] = new(Damage)
 	}
-	if got := unservedOffsets(l); len(got) != 1 || len(shared.damage) != maxDamage || ConditionOf(l) != Unpatchable {
-		t.Fatalf("got %v unserved in condition %d, want one offset in an unpatchable log", got, ConditionOf(l))
+	if got := unservedOffsets(l); len(got) != 1 || len(shared.damage) != maxDamage || l.Condition() != Unpatchable {
+		t.Fatalf("got %v unserved in condition %d, want one offset in an unpatchable log", got, l.Condition())
 	}
 	if must(t, l.Close()); len(shared.DamagedGroups()) > 0 {
 		t.Error("a closed log is damaged")

@@ -39,11 +39,11 @@ func (t *Truncation) stable() protocol.Offset {
 }
 
 // HoldCompaction keeps compaction below the offset that limit returns at the beginning of each pass.
-func HoldCompaction(l *Log, limit func() protocol.Offset) { l.limits.hold.Store(&limit) }
+func (l *Log) HoldCompaction(limit func() protocol.Offset) { l.limits.hold.Store(&limit) }
 
 // TruncationPoint returns the highest end, up to that of t, which keeps all records below it. The result
 // stays true only if HoldCompaction has stopped compaction, and no more is evicted.
-func TruncationPoint(l *Log, t Truncation) protocol.Offset {
+func (l *Log) TruncationPoint(t Truncation) protocol.Offset {
 	mapped := max(l.CompactionState().Mapped, protocol.Offset(l.files.received.Load()))
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -76,7 +76,7 @@ func EvictableBelow(v *View, to, offset protocol.Offset) protocol.Offset {
 
 // Truncated makes a log durable, and returns its State without the records from the end of t on. The log must
 // be closed afterwards. It remembers only the producers of open transactions.
-func Truncated(l *Log, t Truncation) (State, error) {
+func (l *Log) Truncated(t Truncation) (State, error) {
 	flush, err := l.Capture()
 	if err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func (r *modelReplica) truncate() error {
 	target := r.entries[r.last()-r.rng.Uint64N(1+(r.last()-r.since)>>r.rng.IntN(3))].view
 	t := Truncation{End: target.End()}
 	target.EachOpen(func(id int64, first protocol.Offset) { t.Open = append(t.Open, AbortedTransaction{id, first}) })
-	if end := TruncationPoint(r.log, t); end < t.End {
+	if end := r.log.TruncationPoint(t); end < t.End {
 		t = Truncation{End: end}
 		r.seen["compacted beyond the end"]++
 	}
@@ -65,7 +65,7 @@ func (r *modelReplica) truncate() error {
 	}
 	before := r.log.View()
 	r.dieIn = r.rng.IntN(60) - 45
-	state, err := Truncated(r.log, t)
+	state, err := r.log.Truncated(t)
 	if r.dieIn = 0; r.dead {
 		r.seen["crash within a truncation"]++
 		return r.crash()
@@ -130,7 +130,7 @@ func TestASortedLogOpensAfterATruncationInsideATransaction(t *testing.T) {
 	config.TopicID = [16]byte{7}
 	l := openLog(t, fs, config, nil, Boot)
 	must(t, l.Append([]batch.Batch{inTransaction(0, 5, 2), endOf(2, 5, true)}))
-	state, err := Truncated(l, Truncation{End: 2, Open: []AbortedTransaction{{5, 0}}})
+	state, err := l.Truncated(Truncation{End: 2, Open: []AbortedTransaction{{5, 0}}})
 	must(t, err)
 	l.Close()
 	if v := openLog(t, fs, config, state, Boot).View(); v.End() != 2 || v.LastStable() != 0 {

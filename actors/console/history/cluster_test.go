@@ -62,7 +62,7 @@ func run(t *testing.T, nodes int, change func(*broker.Options), test func(*clust
 				change(&n.Options)
 			}
 		})
-		c.reader, c.client = console.History(c.host, person), c.newClient()
+		c.reader, c.client = c.host.History(person), c.newClient()
 		c.admin = kadm.NewClient(c.client)
 		c.create()
 		_, _, err := c.client.ProducerID(t.Context())

@@ -130,7 +130,7 @@ func (t *topicMeter) measure(r *reading, replicas []*partition.Replica) (topicSh
 // count adds the replica's traffic since the last pass to amounts.
 func (m *replicaMeter) count(r *reading, amounts *[store.TrafficColumns]float64, share *topicShare) {
 	before := m.usage
-	if m.usage = partition.UsageOf(m.replica); r.seconds == 0 {
+	if m.usage = m.replica.Usage(); r.seconds == 0 {
 		before = m.usage
 	}
 	bytesIn := float64(m.usage.BytesIn - before.BytesIn)

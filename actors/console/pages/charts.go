@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
 )
 
@@ -65,7 +64,7 @@ func (v *pageRequest) charts() (*chartSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	past, err := console.History(v.host, v.who).Chart(v.ctx, query)
+	past, err := v.host.History(v.who).Chart(v.ctx, query)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/events"
 )
@@ -81,7 +80,7 @@ func (t *timeline) query(zone string) (query events.Query, err error) {
 func (v *pageRequest) events(query events.Query) events.Report {
 	ctx, cancel := context.WithTimeout(v.ctx, eventsTimeout)
 	defer cancel()
-	return console.Events(ctx, v.host, v.who, query)
+	return v.host.Events(ctx, v.who, query)
 }
 
 func newestFirst(list []events.Event) (shown []shownEvent) {

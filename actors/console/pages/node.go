@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
@@ -33,7 +32,7 @@ func showNode(v *pageRequest) (any, error) {
 	var summary history.Summary
 	v.concurrently(
 		func() { rows = nodeRows(own, v.statuses(own)) },
-		func() { summary = console.History(v.host, v.who).Summary(v.ctx) },
+		func() { summary = v.host.History(v.who).Summary(v.ctx) },
 	)
 	return &nodeDetails{loadsOf(rows, summary.Nodes)[0], lacks(&own, &rows[0])}, nil
 }

@@ -3,7 +3,6 @@ package pages
 import (
 	"time"
 
-	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -50,7 +49,7 @@ func showOverview(v *pageRequest) (any, error) {
 	var recent events.Report // It has more than the page needs, since the user may not see all.
 	v.concurrently(
 		func() { rows = nodeRows(own, v.statuses(own)) },
-		func() { summary = console.History(v.host, v.who).Summary(v.ctx) },
+		func() { summary = v.host.History(v.who).Summary(v.ctx) },
 		func() { recent = v.events(events.Query{Limit: 5 * maxEvents}) },
 		func() { o.Clients, _ = v.clients(admin.Optional(v.ctx), &own) }, // An error shows as a dash.
 	)

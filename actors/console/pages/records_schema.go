@@ -25,7 +25,7 @@ type recordDecoder struct {
 
 func (v *pageRequest) recordDecoder(topic string) recordDecoder {
 	subjects := console.SubjectsOf(v.host.Env.Image(), topic)
-	decoder := console.RegistryOf(v.host).Decoder(v.who, subjects, time.Now())
+	decoder := v.host.Registry.Decoder(v.who, subjects, time.Now())
 	return recordDecoder{decoder, subjects, v.hasRegistry()}
 }
 

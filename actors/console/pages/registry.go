@@ -18,7 +18,7 @@ import (
 	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
-func (v *pageRequest) registryName() string { return console.RegistryOf(v.host).Name() }
+func (v *pageRequest) registryName() string { return v.host.Registry.Name() }
 
 func (v *pageRequest) hasRegistry() bool { return v.registryName() != console.NoRegistry }
 
@@ -27,7 +27,7 @@ func (v *pageRequest) registry() (*sr.Client, error) {
 	if !v.hasRegistry() {
 		return nil, notFound("This node has no schema registry. The page Schemas says how to turn one on.")
 	}
-	return console.RegistryOf(v.host).Client(v.who)
+	return v.host.Registry.Client(v.who)
 }
 
 // maySubject reports whether the registry would allow an operation. Pages skip optional requests that it

@@ -125,7 +125,7 @@ func (v *pageRequest) node(id int32) *nodeapi.Client {
 
 // summary returns the last sample of all topics and groups, and notes on the page what it lacks.
 func (v *pageRequest) summary() history.Summary {
-	summary := console.History(v.host, v.who).Summary(v.ctx)
+	summary := v.host.History(v.who).Summary(v.ctx)
 	for _, text := range summary.Notes {
 		v.note(text)
 	}

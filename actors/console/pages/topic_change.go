@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
-	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/adminclient/topics"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/show"
@@ -111,7 +110,7 @@ func planDeletion(v *pageRequest) (*plan, error) {
 func (v *pageRequest) whyUndeletable(name string) string {
 	i := v.host.Env.Image()
 	if topic := i.Topic(name); topic != nil {
-		guard := request.GuardOf(v.host.Env, i, topic)
+		guard := v.host.Env.GuardOf(i, topic)
 		if err := controller.CheckDeletable(v.host.Env.Layers(i, nil), topic, guard); err != nil {
 			return *protocol.MessageOf(err)
 		}

@@ -48,7 +48,7 @@ func (w *awaitedOffsets) note(c *kit.Context, client *request.Client, body kmsg.
 	case *kmsg.EndTxnResponse, *kmsg.InitProducerIDResponse:
 		w.announcement = nil
 	case *kmsg.AddOffsetsToTxnResponse:
-		if r.ErrorCode != 0 || !request.UsesLibrdkafka(*client) {
+		if r.ErrorCode != 0 || !(*client).UsesLibrdkafka() {
 			return
 		}
 		w.announcement, w.since, w.misses = body.(*kmsg.AddOffsetsToTxnRequest), c.Now(), 0

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/frontend/conn"
-	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -31,7 +30,7 @@ func withOldRecords(t *testing.T) (*server, *kmsg.FetchRequest) {
 // queueOthers queues clients that never release their slots, and fill them all for at least a second.
 func (s *server) queueOthers() {
 	for i := range 2*max(runtime.GOMAXPROCS(0), 4) + 1 {
-		ticket := fetch.CatchUpSlots(s.shared.Sessions).Enqueue(strings.Repeat("x", i), func() {})
+		ticket := s.shared.Sessions.CatchUpSlots().Enqueue(strings.Repeat("x", i), func() {})
 		s.t.Cleanup(ticket.Release)
 	}
 }
@@ -71,7 +70,7 @@ func TestOnlyAConsumerThatIsFarBehindWaitsForASlot(t *testing.T) {
 func TestConsumersThatCatchUpShareTheSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := withOldRecords(t)
-		pool := fetch.CatchUpSlots(s.shared.Sessions)
+		pool := s.shared.Sessions.CatchUpSlots()
 		for pool.TryAcquire() != nil {
 		}
 		var cut atomic.Int32
@@ -94,7 +93,7 @@ func TestConsumersThatCatchUpShareTheSlots(t *testing.T) {
 func TestAConsumerThatLeavesGivesUpItsPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := withOldRecords(t)
-		pool, c := fetch.CatchUpSlots(s.shared.Sessions), s.dial()
+		pool, c := s.shared.Sessions.CatchUpSlots(), s.dial()
 		for pool.TryAcquire() != nil {
 		}
 		c.send(old)

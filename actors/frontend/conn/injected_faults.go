@@ -92,17 +92,18 @@ func (a *Actor) match(m *received) *requestfault.Hit {
 		body = key.Request()
 		body.SetVersion(m.request.Version)
 	}
-	return requestfault.Match(a.shared.Faults, requestfault.Request{
+	return a.shared.Faults.Match(requestfault.Request{
 		Node: env.NodeID, ClientID: m.request.ClientID, Body: body, Image: env.Image(),
 		Partitions: a.partitionsOf(body),
 	})
+
 }
 
 // partitionsOf returns the partitions of a request that belongs to a session.
 func (a *Actor) partitionsOf(body kmsg.Request) []request.Partition {
 	switch r := body.(type) {
 	case *kmsg.FetchRequest:
-		return fetch.PartitionsOf(a.shared.Sessions, r, a.client.Principal)
+		return a.shared.Sessions.PartitionsOf(r, a.client.Principal)
 	case *kmsg.ShareFetchRequest, *kmsg.ShareAcknowledgeRequest:
 		return share.PartitionsOf(r, func(group, member string) []request.Partition {
 			return a.injection.shareSessions[shareMember{group, member}]

@@ -89,7 +89,7 @@ func (a *Actor) onCheck(c *kit.Context) {
 // disk that hangs. Elsewhere it only ends the requests that have waited, as their deadlines would: some
 // programs exit when their only broker disconnects them.
 func (a *Actor) onAbandon(c *kit.Context) {
-	if request.IsStalled(a.shared.Env) && !a.pipeline.idle() {
+	if a.shared.Env.IsStalled() && !a.pipeline.idle() {
 		a.abort(c, endedStalled, errAbandoned)
 		return
 	}

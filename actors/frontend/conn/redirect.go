@@ -46,7 +46,7 @@ func (r *redirect) isDue(env *request.Env, client *request.Client, sent kmsg.Res
 // rebootstrapVersion is the first version of Metadata that has REBOOTSTRAP_REQUIRED.
 const rebootstrapVersion = 13
 
-// sendAway ends the connection of a client that is to bootstrap again; see request.SendsAway. The requests
+// sendAway ends the connection of a client that is to bootstrap again; see request.Env.SendsAway. The requests
 // that have begun are answered, so that a producer does not repeat at the standby what was taken here.
 //
 // By default franz-go fails its records on REBOOTSTRAP_REQUIRED, and when a connection ends before its first
@@ -83,7 +83,7 @@ func withoutBrokers(asked *kmsg.MetadataRequest) *kmsg.MetadataResponse {
 
 // isLastNode reports whether the other nodes seem to be dead. kcat exits if it then loses its connection.
 func isLastNode(env *request.Env) bool {
-	return !request.IsStalled(env) && env.OthersStopped != nil && env.OthersStopped()
+	return !env.IsStalled() && env.OthersStopped != nil && env.OthersStopped()
 }
 
 // needsOthers reports whether a response gives the client nothing to do on this node, or lacks a leader that

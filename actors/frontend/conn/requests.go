@@ -44,7 +44,7 @@ func (a *Actor) begin(c *kit.Context, m received) {
 	case m.err != nil:
 		a.refuse(c, m)
 		return
-	case requestfault.Armed(a.shared.Faults) && m.hit == nil && a.inject(c, &m):
+	case a.shared.Faults.Armed() && m.hit == nil && a.inject(c, &m):
 		return
 	case m.sasl != nil:
 		a.respondSASL(c, m)
@@ -56,7 +56,7 @@ func (a *Actor) begin(c *kit.Context, m received) {
 		a.client.ID = r.ClientID
 		a.publishClient()
 	}
-	if request.SendsAway(a.shared.Env, &a.client, kmsg.Key(r.Key)) && a.sendAway(c, m, p) {
+	if a.shared.Env.SendsAway(&a.client, kmsg.Key(r.Key)) && a.sendAway(c, m, p) {
 		return
 	}
 	switch kmsg.Key(r.Key) {
@@ -108,7 +108,8 @@ func unsupportedVersions() kmsg.Response {
 
 // handle answers everything but produce and fetch.
 func (a *Actor) handle(c *kit.Context, p pending) {
-	client := request.WithConnection(a.client, a.order.of(p.request.Body))
+	client := a.client
+	client.Connection = a.order.of(p.request.Body)
 	response, task := api.Handle(a.shared.Env, client, p.request)
 	a.noteSoftware(p.request.Body, response)
 	number := a.open(p, false)

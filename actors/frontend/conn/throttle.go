@@ -16,7 +16,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 	"github.com/chronik-go/chronik/actors/quota"
-	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
@@ -69,7 +68,7 @@ func newThrottle(a *Actor) *throttle {
 	env := a.shared.Env
 	t := &throttle{
 		manager: env.Quotas, host: a.client.Host, now: env.Now, begun: env.Now(),
-		idle: a.settings.MaxIdle, stop: a.stop, activity: request.Activity(env),
+		idle: a.settings.MaxIdle, stop: a.stop, activity: env.Activity,
 		written:   env.Quotas.Account(quotas.ProducerByteRate),
 		read:      env.Quotas.Account(quotas.ConsumerByteRate),
 		processed: env.Quotas.Account(quotas.RequestPercentage),

@@ -192,7 +192,7 @@ func (w *writer) write(replies []reply) (err error) {
 
 // inFreeSlot prepares a read if that delays no fetch that catches up, and reports whether it has.
 func (w *writer) inFreeSlot(prepare func()) bool {
-	ticket := fetch.CatchUpSlots(w.sessions).TryAcquire()
+	ticket := w.sessions.CatchUpSlots().TryAcquire()
 	if ticket != nil {
 		defer ticket.Release()
 		prepare()

@@ -29,7 +29,7 @@ func hitBy(t *testing.T, f Fault, body kmsg.Request) *Hit {
 	var s Set
 	f.Key = kmsg.Key(body.Key())
 	mustAdd(t, &s, f)
-	return Match(&s, Request{Body: body, Image: image.New()})
+	return (&s).Match(Request{Body: body, Image: image.New()})
 }
 
 func TestOnlyTheMatchingPartitionsOfACommitFail(t *testing.T) {

@@ -11,10 +11,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Armed and Match are no methods of Set, because those are part of the supported API.
-
 // Armed reports whether s needs to see requests. s may be nil. It costs one atomic load.
-func Armed(s *Set) bool { return s != nil && (s.armed.Load() || s.OnRequest != nil) }
+func (s *Set) Armed() bool { return s != nil && (s.armed.Load() || s.OnRequest != nil) }
 
 // Request is a request that is about to begin.
 type Request struct {
@@ -35,7 +33,7 @@ type Hit struct {
 }
 
 // Match counts a request, and returns the fault that hits it, or nil.
-func Match(s *Set, r Request) *Hit {
+func (s *Set) Match(r Request) *Hit {
 	if s.OnRequest != nil {
 		s.OnRequest(kmsg.Key(r.Body.Key()))
 	}

@@ -47,7 +47,7 @@ func TestAddRefusesFaultsThatCannotFire(t *testing.T) {
 		"Produce cannot be limited to a group":      {Action: DropRequest, Group: "a"},
 	} {
 		var s Set
-		if _, err := s.Add(f); err == nil || !strings.Contains(err.Error(), want) || Armed(&s) {
+		if _, err := s.Add(f); err == nil || !strings.Contains(err.Error(), want) || (&s).Armed() {
 			t.Errorf("%v: got %v, want %q", f, err, want)
 		}
 	}
@@ -78,13 +78,13 @@ func TestTheOldestDueFaultFiresAndAllCountTheRequest(t *testing.T) {
 	twice := mustAdd(t, s, Fault{Key: kmsg.Heartbeat, Action: DropResponse, Times: 2})
 	var hits []bool
 	for range 5 {
-		hits = append(hits, Match(s, heartbeat(1, "", "g")) != nil)
+		hits = append(hits, s.Match(heartbeat(1, "", "g")) != nil)
 	}
 	if !slices.Equal(hits, []bool{true, true, false, true, false}) || !slices.Equal(fired, []int{twice, twice, late}) {
 		t.Errorf("got the hits %v by %v", hits, fired)
 	}
-	if list := s.List(); list[0].Seen != 4 || list[0].Fired != 1 || list[1].Fired != 2 || Armed(s) {
-		t.Errorf("got %+v, armed: %v", list, Armed(s))
+	if list := s.List(); list[0].Seen != 4 || list[0].Fired != 1 || list[1].Fired != 2 || s.Armed() {
+		t.Errorf("got %+v, armed: %v", list, s.Armed())
 	}
 }
 
@@ -95,11 +95,11 @@ func TestEveryFilterHasToMatch(t *testing.T) {
 	other := heartbeat(0, "c", "g")
 	other.Body = &kmsg.LeaveGroupRequest{Group: "g"}
 	for _, r := range []Request{heartbeat(1, "c", "g"), heartbeat(0, "d", "g"), heartbeat(0, "c", "h"), other} {
-		if Match(s, r) != nil {
+		if s.Match(r) != nil {
 			t.Errorf("%+v was hit", r)
 		}
 	}
-	if Match(s, heartbeat(0, "c", "g")) == nil || got != (Fired{ID: id, Key: kmsg.Heartbeat, ClientID: "c"}) {
+	if s.Match(heartbeat(0, "c", "g")) == nil || got != (Fired{ID: id, Key: kmsg.Heartbeat, ClientID: "c"}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -115,7 +115,7 @@ func TestTimesHoldsAcrossConcurrentConnections(t *testing.T) {
 	for node := range int32(8) {
 		all.Go(func() {
 			for range 50 {
-				Match(&s, heartbeat(node, "", "g"))
+				(&s).Match(heartbeat(node, "", "g"))
 			}
 		})
 	}

@@ -38,7 +38,7 @@ func (a *Actor) drive(c *kit.Context, current *image.Image) (unfinished bool) {
 // approach proposes the next step of a partition, and reports whether it needs one.
 func (a *Actor) approach(c *kit.Context, current *image.Image, topic *image.Topic, replica *partition.Replica,
 ) bool {
-	state, leadership := partition.CopyStateOf(replica), replica.Leadership()
+	state, leadership := replica.CopyState(), replica.Leadership()
 	target := topic.Copy
 	if target == nil { // The topic is an ordinary one, as of this image.
 		if state.Phase == image.Writable {

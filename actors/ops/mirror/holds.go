@@ -39,7 +39,7 @@ func (a *Actor) hold(c *kit.Context, current *image.Image, mirrors []image.Mirro
 			topic := current.TopicByID(hosted.ID)
 			for _, replica := range hosted.Replicas {
 				if replica != nil {
-					partition.SetHold(replica, a.holdOf(topic, replica.Partition))
+					replica.SetHold(a.holdOf(topic, replica.Partition))
 				}
 			}
 			return true

@@ -91,8 +91,8 @@ func (u *nodeUsage) add(replica *partition.Replica, plan *mover.Plan, expected, 
 	if len(plan.Pinned) > 0 && plan.Pinned[replica.Name()] {
 		one.Mobility = placement.Pinned
 	}
-	reported := expected || one != replicaUsage{} || !partition.IsWhole(replica)
-	if one.Disk = u.diskOf(partition.ShardOf(replica)); one.Disk > 0 {
+	reported := expected || one != replicaUsage{} || !replica.IsWhole()
+	if one.Disk = u.diskOf(replica.Shard()); one.Disk > 0 {
 		disk := &u.Disks[one.Disk-1]
 		disk.Replicas, disk.Count = disk.Replicas+one.Bytes, disk.Count+1
 		if leads {
@@ -128,7 +128,7 @@ func (u *nodeUsage) addMoves(node int32, plan *mover.Plan) {
 			u.Moves = append(u.Moves, Move{
 				Topic: move.Replica.Topic, Partition: move.Replica.Partition, Kind: ShardMove,
 				Reason: move.Reason.String(), State: state, From: []int32{node}, To: []int32{node},
-				FromDir: partition.ShardOf(move.Replica).Path(), ToDir: move.To.Path(),
+				FromDir: move.Replica.Shard().Path(), ToDir: move.To.Path(),
 				BytesLeft: max(replica.Bytes-copied, 0),
 			})
 		}

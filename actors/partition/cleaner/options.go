@@ -45,7 +45,7 @@ type Shard struct {
 
 // ShardOf returns the shard that a replica is on.
 func ShardOf(replica *partition.Replica) Shard {
-	s := partition.ShardOf(replica)
+	s := replica.Shard()
 	on := Shard{ID: s.Path(), Failure: s.Failure}
 	if s.Opened() {
 		on.Scarce, on.Janitor, on.Clients = s.Space.Scarce, s.Janitor, s.Shared.Appends()

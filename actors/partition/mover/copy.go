@@ -47,7 +47,7 @@ var (
 type step struct{}
 
 // CopySpec returns a mover that copies a replica to the shard of the options. It stops when it has set the
-// Outcome. After a success the replica writes no checkpoints, until partition.HoldCheckpoints ends that.
+// Outcome. After a success the replica writes no checkpoints, until partition.Replica.HoldCheckpoints ends that.
 func CopySpec(replica *partition.Replica, to *partition.Options, table *Table, progress *Progress) kit.Spec {
 	return specOf(to, func() kit.Actor {
 		return &copier{replica: replica, to: to, table: table, progress: progress, lastBytes: math.MaxInt32}
@@ -132,7 +132,7 @@ func (a *copier) onTick(c *kit.Context) {
 }
 
 func (a *copier) hold(c *kit.Context, on bool) {
-	c.Guard(func() { partition.HoldCheckpoints(a.replica, on) })
+	c.Guard(func() { a.replica.HoldCheckpoints(on) })
 	if a.held = 0; on {
 		a.held = 1
 	}
@@ -184,7 +184,7 @@ func (a *copier) copyChunk(c *kit.Context) {
 	a.progress.end.Store(int64(end))
 	a.progress.bytes.Store(size)
 	var pause time.Duration
-	for _, pacer := range a.table.pacers(partition.ShardOf(a.replica), a.to.Shard) {
+	for _, pacer := range a.table.pacers(a.replica.Shard(), a.to.Shard) {
 		pacer.Spend(begun, int64(len(chunk)))
 		pause = max(pause, pacer.Pause(c.Now()))
 	}
@@ -239,10 +239,10 @@ func (a *copier) endRound(c *kit.Context) {
 // prepare shortens the pause of the clients. The switch is safe without it, so it ignores failures.
 func (a *copier) prepare(c *kit.Context) {
 	_, size := a.future.Progress()
-	muchToLoad := size > smallRound && partition.CheckpointIndex(a.replica) < a.position.Index
+	muchToLoad := size > smallRound && a.replica.CheckpointIndex() < a.position.Index
 	if muchToLoad && a.polls < maxCheckpointPolls {
 		if a.polls++; a.polls%100 == 1 {
-			partition.ShardOf(a.replica).Janitor.Tell(janitor.Wanted{Group: a.replica.Group})
+			a.replica.Shard().Janitor.Tell(janitor.Wanted{Group: a.replica.Group})
 		}
 		a.after(c, checkpointPoll, a.prepare)
 		return

@@ -44,7 +44,7 @@ func SizeOf(replica *partition.Replica) (bytes, swing int64) {
 
 // IsOpening reports whether the size of a replica is about to be known.
 func IsOpening(replica *partition.Replica) bool {
-	return replica.Log() == nil && !replica.Offline() && partition.ShardOf(replica).Offline() == nil
+	return replica.Log() == nil && !replica.Offline() && replica.Shard().Offline() == nil
 }
 
 // freeingTime is how long the WAL may keep the batches of a replica that has left its shard.

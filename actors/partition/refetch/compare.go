@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/digest"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -137,7 +136,7 @@ func (a *actor) serveDigest(c *kit.Context, r request, other []byte) ([]byte, er
 	if replica == nil || replica.View() == nil || protocol.Offset(replica.Group) != r.Offset {
 		return nil, errNotOpen
 	}
-	local := localReplica{partition.ShardOf(replica), replica.Group}
+	local := localReplica{replica.Shard(), replica.Group}
 	own, _ := local.shard.Shared.Digest(local.group)
 	if own == nil {
 		if r.Bytes == repeated {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -110,7 +109,7 @@ func (a *actor) serveRecords(r request) ([]byte, error) {
 	var h holding
 	replica, next := a.options.Table.LookupID(r.Topic, r.Partition), r.Offset+protocol.Offset(r.Bytes)
 	if replica != nil && replica.Offline() {
-		if err := partition.ShardOf(replica).Failure(); err != nil { // The disk may return with the records.
+		if err := replica.Shard().Failure(); err != nil { // The disk may return with the records.
 			return nil, err
 		}
 		return binary.Append(nil, binary.BigEndian, h)
@@ -118,7 +117,7 @@ func (a *actor) serveRecords(r request) ([]byte, error) {
 	if replica == nil || replica.View() == nil {
 		return nil, errNotOpen
 	}
-	on := partition.ShardOf(replica)
+	on := replica.Shard()
 	for _, d := range on.Shared.Doubts() {
 		if d.IsGivenUp && d.Group == replica.Group && d.Base < next && r.Offset < d.Next {
 			h.GivenUp = max(h.GivenUp, d.Next-d.Base)
@@ -129,7 +128,7 @@ func (a *actor) serveRecords(r request) ([]byte, error) {
 		return nil, err
 	}
 	h.End = replica.View().End()
-	if h.IsBehind = h.End < next; !h.HasRecords && h.IsBehind && partition.MayHaveUnapplied(replica) {
+	if h.IsBehind = h.End < next; !h.HasRecords && h.IsBehind && replica.MayHaveUnapplied() {
 		return nil, errors.New("the replica may have entries that it has not applied")
 	}
 	return binary.Append(nil, binary.BigEndian, h)

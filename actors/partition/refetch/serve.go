@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
@@ -86,7 +85,7 @@ func (a *actor) serve(r request) ([]byte, error) {
 	if replica == nil || replica.View() == nil {
 		return nil, errNotOpen
 	}
-	s := partition.ShardOf(replica)
+	s := replica.Shard()
 	if err := s.Failure(); err != nil {
 		return nil, err
 	}

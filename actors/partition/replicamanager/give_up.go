@@ -8,7 +8,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/shard"
 )
 
@@ -60,7 +59,7 @@ func (r *recovery) heldOn(selects func(*shard.Shard) bool) []checkedPartition {
 	local, _ := heldBy(r.cluster.image, r.cluster.self)
 	return slices.DeleteFunc(local, func(held checkedPartition) bool {
 		replica := r.index.local(held.partition.Group)
-		return replica == nil || !r.places.matches(replica, held.partition) || !selects(partition.ShardOf(replica))
+		return replica == nil || !r.places.matches(replica, held.partition) || !selects(replica.Shard())
 	})
 }
 

@@ -83,8 +83,8 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	replica := partition.NewReplica(topic.Name, topic.ID, p.Index, p.Group, config)
 	replica.ID, replica.Replicated = uint64(id), len(p.Brokers()) > 1
 	replica.Former, replica.FirstTerm, replica.BaseTerm = p.Former, p.FirstTerm(), p.BaseTerm
-	if partition.SetTruncation(replica, p); p.Skips {
-		partition.SkipFormer(replica, p)
+	if replica.SetTruncation(p); p.Skips {
+		replica.SkipFormer(p)
 	}
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())

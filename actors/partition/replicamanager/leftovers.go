@@ -104,7 +104,7 @@ func (lo *leftovers) drop(drop func(*mover.Leftover) bool) {
 // handOver hands what a shard has of a partition to the replica that starts there.
 func (lo *leftovers) handOver(replica *partition.Replica) {
 	lo.drop(func(l *mover.Leftover) bool {
-		return l.Shard == partition.ShardOf(replica) && l.TopicID == replica.TopicID &&
+		return l.Shard == replica.Shard() && l.TopicID == replica.TopicID &&
 			l.Partition == replica.Partition
 	})
 }
@@ -160,9 +160,9 @@ func (lo *leftovers) mayRemove(l *mover.Leftover) bool {
 		return false
 	}
 	if replica := lo.index.table.LookupID(l.TopicID, l.Partition); replica != nil {
-		isOpen := replica.Log() != nil && partition.ShardOf(replica).Offline() == nil
-		return partition.ShardOf(replica) != l.Shard && !lo.places.hasMoved(replica) &&
-			(partition.IsWhole(replica) || l.Partial && isOpen)
+		isOpen := replica.Log() != nil && replica.Shard().Offline() == nil
+		return replica.Shard() != l.Shard && !lo.places.hasMoved(replica) &&
+			(replica.IsWhole() || l.Partial && isOpen)
 	}
 	p, exists := lo.cluster.image.TopicByID(l.TopicID).Partition(l.Partition)
 	_, expected := p.ReplicaOn(lo.cluster.self)

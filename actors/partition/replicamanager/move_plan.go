@@ -135,7 +135,7 @@ func (pl *shardPlanner) mustLeave(s *shard.Shard) bool {
 // planMove returns the move of a replica, or nil if it stays. A move keeps its destination while it can,
 // unless the request has changed.
 func (pl *shardPlanner) planMove(replica *partition.Replica, improves bool) *move {
-	name, from := replica.Name(), partition.ShardOf(replica)
+	name, from := replica.Name(), replica.Shard()
 	m := pl.byName[name]
 	if m != nil && m.replica != replica {
 		m = nil
@@ -186,7 +186,7 @@ func (pl *shardPlanner) chooseDestinations(replicas []*partition.Replica, improv
 		case m.disk != "":
 			to = l.shardAt(l.MoveTo(index, l.named(m.disk)))
 		default:
-			to = l.shardAt(l.MoveOff(index, pl.settings.Drains(partition.ShardOf(m.replica).Disk)))
+			to = l.shardAt(l.MoveOff(index, pl.settings.Drains(m.replica.Shard().Disk)))
 		}
 		if m.undecided = false; to != m.to {
 			ended = append(ended, m)

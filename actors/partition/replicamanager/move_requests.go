@@ -7,7 +7,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -100,7 +99,7 @@ func (pl *shardPlanner) alterLogDir(wanted LogDir) protocol.Code {
 			return protocol.ReplicaNotAvailable
 		}
 		return protocol.UnknownTopicOrPartition
-	case partition.ShardOf(replica).Offline() != nil:
+	case replica.Shard().Offline() != nil:
 		return protocol.KafkaStorageError
 	case pl.places.shardOf(replica.Group).IsIn(wanted.Disk):
 		delete(pl.requests.requested, name)

@@ -132,7 +132,7 @@ func (a *Actor) advanceMoves(c *kit.Context) {
 func (a *Actor) obstacleOf(m *move) error {
 	switch local := a.actors.names[childName(m.replica.Topic, m.replica.Partition)]; {
 	case local == nil || local.replica != m.replica || local.state != serving || m.replica.Log() == nil,
-		m.replica.Offline() || partition.ShardOf(m.replica).Offline() != nil:
+		m.replica.Offline() || m.replica.Shard().Offline() != nil:
 		return errNotRunning
 	case m.to == nil && m.disk != "":
 		return fmt.Errorf("%s is offline", m.disk)
@@ -173,7 +173,7 @@ func (a *Actor) onMoverTerminated(c *kit.Context, name string) {
 	case w.replica == nil:
 		a.leftovers.onRemoved(c, w.leftover, outcome.Err)
 	case m == nil:
-		c.Guard(func() { partition.HoldCheckpoints(w.replica, false) })
+		c.Guard(func() { w.replica.HoldCheckpoints(false) })
 	case outcome.Err != nil:
 		a.failMove(c, m, outcome.Err)
 	default:
@@ -200,13 +200,13 @@ func (a *Actor) onSourceStopped(c *kit.Context, local *hosted) {
 	switch m := a.planner.byName[local.replica.Name()]; {
 	case m == nil || m.replica != local.replica || m.phase != stopping:
 		a.resume(c, local.replica.Name())
-	case !partition.HasStopped(m.replica):
+	case !m.replica.HasStopped():
 		a.failMove(c, m, errNotRunning)
 	default:
 		m.become(loading)
 		a.moveTokens++
 		m.token = moveToken | a.moveTokens
-		partition.ShardOf(m.replica).WAL.Tell(walactor.Load{
+		m.replica.Shard().WAL.Tell(walactor.Load{
 			Group: m.replica.Group, ReplyTo: c.Self(), Token: m.token,
 		})
 	}
@@ -270,7 +270,7 @@ func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) 
 		a.failMove(c, m, fmt.Errorf("write the Raft log: %w", err))
 		return
 	}
-	replica, from := m.replica, partition.ShardOf(m.replica)
+	replica, from := m.replica, m.replica.Shard()
 	source := leftoverOf(replica, from)
 	source.Log = replica.Log()
 	a.leftovers.add(source)
@@ -299,7 +299,7 @@ func (a *Actor) holdsBack(replica *partition.Replica) bool {
 	if !a.places.shards.Several() {
 		return false
 	}
-	name, s := replica.Name(), partition.ShardOf(replica)
+	name, s := replica.Name(), replica.Shard()
 	m, w, leftover := a.planner.byName[name], a.leftovers.workers[name], a.leftovers.on(s, name)
 	return m != nil && m.replica == replica && m.switches() || w != nil && w.leftover.Shard == s ||
 		leftover != nil && leftover.TopicID != replica.TopicID && leftover.Failures == 0
@@ -340,7 +340,7 @@ func (a *Actor) endAttempt(c *kit.Context, m *move) {
 		w.move = nil
 		c.Stop(w.child)
 	}
-	c.Guard(func() { partition.HoldCheckpoints(m.replica, false) })
+	c.Guard(func() { m.replica.HoldCheckpoints(false) })
 }
 
 // forgetMove ends the move of a replica whose handle has left the table.

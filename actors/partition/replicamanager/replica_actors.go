@@ -118,7 +118,7 @@ func (ra *replicaActors) hosting(replica *partition.Replica) *hosted {
 // usesDirectory reports whether a child with that name has its directory on a shard, or is about to.
 func (ra *replicaActors) usesDirectory(name string, s *shard.Shard) bool {
 	return slices.ContainsFunc([]*hosted{ra.names[name], ra.stash[name]}, func(child *hosted) bool {
-		return child != nil && partition.ShardOf(child.replica) == s
+		return child != nil && child.replica.Shard() == s
 	})
 }
 
@@ -136,7 +136,7 @@ func (ra *replicaActors) start(c *kit.Context, local *hosted) {
 // spawn builds the actor of a replica.
 func (ra *replicaActors) spawn(c *kit.Context, name string, local *hosted) {
 	ra.names[name], local.failed = local, false
-	options := ra.places.on(partition.ShardOf(local.replica))
+	options := ra.places.on(local.replica.Shard())
 	if local.state != serving {
 		local.child = c.Spawn(name, partition.DeletionSpec(local.replica, options, local.deletion()))
 		return

@@ -36,7 +36,7 @@ func (a *Actor) onResync(c *kit.Context) {
 func (a *Actor) resyncReplicas(c *kit.Context) {
 	due := make(map[string]*hosted)
 	for name, child := range a.actors.names {
-		if partition.IsStalled(child.replica) {
+		if child.replica.IsStalled() {
 			a.recovery.scheduleCheck(c)
 		}
 		if !child.failed && (child.state != serving || child.hasNews() || child.lacksTarget() ||

@@ -37,7 +37,7 @@ func (pl *shardPlanner) newLayout(replicas []*partition.Replica) *layout {
 	}
 	arrivals := maps.Clone(pl.table.Arrivals())
 	for _, replica := range replicas {
-		from := slices.Index(l.shards, partition.ShardOf(replica))
+		from := slices.Index(l.shards, replica.Shard())
 		if from < 0 {
 			continue
 		}
@@ -72,7 +72,7 @@ func (pl *shardPlanner) describeReplica(replica *partition.Replica, name string)
 	switch {
 	case pl.requests.pins.Partitions[name]:
 		local.Mobility = placement.Pinned
-	case !exists || p.Reassigning() || !partition.IsWhole(replica) || *pl.ticks < pl.backoffs[name].until:
+	case !exists || p.Reassigning() || !replica.IsWhole() || *pl.ticks < pl.backoffs[name].until:
 		local.Mobility = placement.Immobile
 	case uint64(replica.Group) <= pl.requests.pins.UnknownThrough,
 		len(p.Replicas) > 1 && len(pl.index.leaders.Of(p.Group).InSync) < len(p.Replicas): // Writes would pause.

@@ -115,7 +115,7 @@ func (sp *shardPlaces) countOn(s *shard.Shard) (count int) {
 func (sp *shardPlaces) hasMoved(replica *partition.Replica) (moved bool) {
 	sp.context.Guard(func() {
 		listed := sp.shards.Find(replica.Group)
-		moved = listed != nil && listed != partition.ShardOf(replica)
+		moved = listed != nil && listed != replica.Shard()
 	})
 	return moved
 }

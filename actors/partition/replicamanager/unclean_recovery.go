@@ -8,7 +8,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/resync"
@@ -116,7 +115,7 @@ func (r *recovery) onCheckQuorumLoss(c *kit.Context) {
 	var partitions []checkedPartition
 	for id, tracked := range kit.InOrder(r.index.tracked) {
 		replica := r.index.local(id)
-		isStalled := replica != nil && partition.IsStalled(replica) // The other replicas may have a leader.
+		isStalled := replica != nil && replica.IsStalled() // The other replicas may have a leader.
 		if tracked.ready && !isStalled {
 			continue
 		}

@@ -22,7 +22,7 @@ func (s *localDeletion) note(replica *partition.Replica) {
 	}
 	start := replica.View().LocalStart()
 	if before, known := s.before[replica]; known && start > before {
-		partition.StorageOf(partition.ShardOf(replica)).Janitor.Tell(janitor.Wanted{Group: replica.Group})
+		partition.StorageOf(replica.Shard()).Janitor.Tell(janitor.Wanted{Group: replica.Group})
 	}
 	s.now[replica] = start
 }

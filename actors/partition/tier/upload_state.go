@@ -88,7 +88,7 @@ func (a *actor) changeOf(c *kit.Context, d *uploadState, view *partitionlog.View
 	}
 	config := d.replica.Config().Log
 	to, _, _ := view.Evictable(c.Now().UnixMilli(), config)
-	to = partitionlog.EvictableBelow(view, to, partition.HoldOf(d.replica).Stable)
+	to = partitionlog.EvictableBelow(view, to, d.replica.Hold().Stable)
 	if to = min(to, view.ConfirmedEnd()); to > view.EvictionOffset() && config.Uploads {
 		return &partitionlog.RemoteChange{Kind: partitionlog.RemoteEvict, Offset: to}
 	}

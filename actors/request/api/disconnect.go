@@ -18,10 +18,10 @@ import (
 func Declines(env *request.Env, body kmsg.Request) bool {
 	switch r := body.(type) {
 	case *kmsg.InitProducerIDRequest:
-		return r.TransactionalID == nil && request.IsStalled(env)
+		return r.TransactionalID == nil && env.IsStalled()
 	case *kmsg.DescribeLogDirsRequest, *kmsg.AlterReplicaLogDirsRequest, *kmsg.DescribeQuorumRequest,
 		*kmsg.ElectLeadersRequest:
-		return request.IsStalled(env)
+		return env.IsStalled()
 	}
 	return false
 }
@@ -38,7 +38,7 @@ func Disconnects(client request.Client, response kmsg.Response) bool {
 		code = protocol.Code(r.Groups[0].ErrorCode)
 	}
 	lacksCoordinator := code == protocol.NotCoordinator || code == protocol.CoordinatorNotAvailable
-	return lacksCoordinator && request.UsesLibrdkafka(client)
+	return lacksCoordinator && client.UsesLibrdkafka()
 }
 
 // IsStaleConnection reports whether a response has the code coordinator.StaleConnection.

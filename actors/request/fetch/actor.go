@@ -72,7 +72,7 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	c.OnReplace(a.onReplaced)
-	a.reader = request.Activity(a.env).Open(evidence.NewClient(a.client.ID, a.client.Host), "")
+	a.reader = a.env.Activity.Open(evidence.NewClient(a.client.ID, a.client.Host), "")
 	a.holdings.Hold(a.reader.Close)
 }
 
@@ -347,7 +347,7 @@ func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
 		switch one := &r.items[i]; {
 		case one.region.Length == 0:
 		case a.client.Listener == image.Inside:
-			partition.SentToConsole(one.replica, one.region, one.offset)
+			one.replica.SentToConsole(one.region, one.offset)
 		default:
 			one.replica.Sent(one.region, one.offset)
 			a.sessions.shared.countCrossRack(w.limits.rack, one.region.Length)

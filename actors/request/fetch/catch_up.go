@@ -39,9 +39,8 @@ type catchUp struct {
 	isOwedTurn bool
 }
 
-// CatchUpSlots returns the slots of the reads that catch up. It is no method, because those of Sessions are
-// part of the supported API.
-func CatchUpSlots(s *Sessions) *slotpool.Pool { return s.catchUps }
+// CatchUpSlots returns the slots of the reads that catch up.
+func (s *Sessions) CatchUpSlots() *slotpool.Pool { return s.catchUps }
 
 // slotGranted signals that a fetch has got its slot.
 type slotGranted struct{}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/watchlist"
 )
@@ -108,7 +107,7 @@ func (s *session) maybeDeactivate(i *item) bool {
 	if len(s.byKey) < minIdleSession || !i.isAtEnd || e.source != nil || s.byKey[e.key] != e {
 		return false
 	}
-	source := partition.ChangesOf(i.replica)
+	source := i.replica.Changes()
 	if s.idle.watched == nil {
 		s.idle.watched = map[*watchlist.Source]*entry{}
 		s.changes.Store(new(watchlist.List))
@@ -152,7 +151,7 @@ func (partitionsChanged) IsReply() {}
 func (a *Actor) conditionsOf(w *pendingFetch) conditions {
 	return conditions{
 		image: a.env.Image().Version(), access: a.env.Access(), login: a.login, rack: w.limits.rack,
-		version: w.limits.version, committed: w.limits.committed, isStalled: request.IsStalled(a.env),
+		version: w.limits.version, committed: w.limits.committed, isStalled: a.env.IsStalled(),
 	}
 }
 

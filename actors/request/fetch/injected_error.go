@@ -10,9 +10,8 @@ import (
 )
 
 // PartitionsOf returns the partitions that a request of principal would read, including those that only its
-// session has. It returns none if the session would refuse the request. It changes no session. It is no
-// method, because those of Sessions are part of the supported API.
-func PartitionsOf(s *Sessions, r *kmsg.FetchRequest, principal string) (all []request.Partition) {
+// session has. It returns none if the session would refuse the request. It changes no session.
+func (s *Sessions) PartitionsOf(r *kmsg.FetchRequest, principal string) (all []request.Partition) {
 	keys := map[key]bool{}
 	if r.Version >= 7 && r.SessionEpoch != finalEpoch && r.SessionEpoch != initialEpoch {
 		s.mutex.Lock()

@@ -149,7 +149,7 @@ func (i *item) inspect(l limits) *partitionlog.View {
 		i.leader = i.elsewhere
 		return nil
 	}
-	i.version = partition.ChangesOf(i.replica).Version()
+	i.version = i.replica.Changes().Version()
 	view, leadership := i.replica.Observe()
 	i.known = leadership
 	if code := i.check(l, leadership, view); code != protocol.None {
@@ -207,14 +207,14 @@ func (i *item) check(l limits, known *partition.Leadership, view *partitionlog.V
 	if l.version < firstZstd && i.replica.Config().Compression == "zstd" {
 		return protocol.UnsupportedCompressionType // As in Kafka, this precedes all other errors.
 	}
-	if partition.LacksDisk(i.replica) {
+	if i.replica.LacksDisk() {
 		return codeForVersion(protocol.KafkaStorageError, l.version)
 	}
 	if code := checkEpoch(i.epoch, known.Epoch); code != protocol.None {
 		return code
 	}
 	if view == nil || !known.Ready && !i.servesAsFollower(l, known) || i.replica.Restoring(view) ||
-		request.Redirects(i.env, i.replica) {
+		i.env.Redirects(i.replica) {
 		return protocol.NotLeaderOrFollower
 	}
 	if i.offset < view.Start() {

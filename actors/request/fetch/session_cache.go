@@ -96,7 +96,7 @@ func (s *Sessions) Partitions() int64 {
 
 // SetAccount makes new sessions need room in a capacity account. It must be called before the cache is
 // shared.
-func SetAccount(s *Sessions, account *capacity.Account) {
+func (s *Sessions) SetAccount(account *capacity.Account) {
 	s.account, s.ledger = account, account.Open()
 }
 
@@ -168,9 +168,8 @@ func (s *Sessions) listDisconnected() (list []*session) {
 }
 
 // DropAbandoned removes the sessions that no client has used for two minutes and that have no connection, so
-// that they leave the capacity account. It is no method, because those of Sessions are part of the supported
-// API.
-func DropAbandoned(s *Sessions, now time.Time) {
+// that they leave the capacity account.
+func (s *Sessions) DropAbandoned(now time.Time) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if s.disconnected == 0 {

@@ -384,7 +384,7 @@ func TestARegionHasOneOwnerWhenPartitionsAreLeftOut(t *testing.T) {
 
 func TestAFullNodeServesANewConsumerWithoutASession(t *testing.T) {
 	shared, account := NewSessions(0, 7), capacity.NewAccount(1, capacity.SessionPartitionBytes, zerolog.Nop())
-	SetAccount(shared, account)
+	shared.SetAccount(account)
 	first := over(shared, time.Now)
 	kept, _ := first.begin(fetchOf(12, 0, 0, "t0"))
 	late, code := over(shared, time.Now).begin(fetchOf(12, 0, 0, "t0"))
@@ -402,7 +402,7 @@ func TestAFullNodeServesANewConsumerWithoutASession(t *testing.T) {
 
 func TestAFullNodeEvictsNoSessionOfAConnectedClient(t *testing.T) {
 	shared, account := NewSessions(0, 7), capacity.NewAccount(1, capacity.SessionPartitionBytes, zerolog.Nop())
-	SetAccount(shared, account)
+	shared.SetAccount(account)
 	now := time.Now()
 	first := over(shared, func() time.Time { return now })
 	kept, _ := first.begin(fetchOf(12, 0, 0, "t0"))
@@ -421,10 +421,10 @@ func TestAnAbandonedSessionLeavesTheAccount(t *testing.T) {
 	staying.begin(fetchOf(12, 0, 0, "t0"))
 	leaving.begin(fetchOf(12, 0, 0, "t0", "t1"))
 	leaving.leave()
-	if DropAbandoned(shared, now.Add(evictAfter)); shared.Partitions() != 3 {
+	if shared.DropAbandoned(now.Add(evictAfter)); shared.Partitions() != 3 {
 		t.Errorf("%d partitions are left while the client may return", shared.Partitions())
 	}
-	if DropAbandoned(shared, now.Add(2*evictAfter)); shared.Partitions() != 1 || shared.disconnected != 0 {
+	if shared.DropAbandoned(now.Add(2 * evictAfter)); shared.Partitions() != 1 || shared.disconnected != 0 {
 		t.Errorf("%d partitions and %d disconnected sessions are left", shared.Partitions(), shared.disconnected)
 	}
 }

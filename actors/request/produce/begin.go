@@ -171,13 +171,13 @@ func (b *planner) find(name string, described *image.Topic) (found *partition.To
 // ready returns an error if the replica cannot accept an append: this node is not its leader, its disk is
 // full, or acks is -1 and the ISR is smaller than min.insync.replicas.
 func (b *planner) ready(replica *partition.Replica) error {
-	if partition.LacksDisk(replica) {
+	if replica.LacksDisk() {
 		return protocol.Errorf(protocol.KafkaStorageError, "the disk of the only replica is offline")
 	}
-	if !replica.Leadership().Ready || request.Redirects(b.env, replica) {
+	if !replica.Leadership().Ready || b.env.Redirects(replica) {
 		return protocol.Errorf(protocol.NotLeaderOrFollower, "")
 	}
-	if partition.LacksSpace(replica) {
+	if replica.LacksSpace() {
 		return protocol.Errorf(protocol.KafkaStorageError, "the disk of the partition is almost full")
 	}
 	want, have := replica.MinInSync(), replica.InSync()

@@ -129,7 +129,7 @@ func (g *Gather) Response() *kmsg.ProduceResponse { return g.response }
 func (g *Gather) CountLatency(took time.Duration) {
 	for i := range g.expected {
 		if replica := g.expected[i].replica; i == 0 || replica.TopicID != g.expected[i-1].replica.TopicID {
-			partition.CountProduce(replica, took)
+			replica.CountProduce(took)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func NewWithSystem(t testing.TB, fs vfs.FS, config kit.SystemConfig) *Broker {
 	return b
 }
 
-// LacksSpace stands in for partition.LacksSpace.
+// LacksSpace stands in for partition.Replica.LacksSpace.
 func (b *Broker) LacksSpace(*partition.Replica) bool { return b.DiskLow.Load() }
 
 // disk implements request.Disk.

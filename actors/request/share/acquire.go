@@ -330,8 +330,8 @@ func (a *Actor) admit(key sharepartition.Key) protocol.Code {
 		return protocol.UnknownTopicID
 	}
 	code := a.env.Refusal(a.client, acl.Read, acl.Topic(topic.Name))
-	if code == protocol.None && request.IsStalled(a.env) &&
-		request.Redirects(a.env, a.env.Replicas.LookupID(key.Topic, key.Partition)) {
+	if code == protocol.None && a.env.IsStalled() &&
+		a.env.Redirects(a.env.Replicas.LookupID(key.Topic, key.Partition)) {
 		return protocol.NotLeaderOrFollower
 	}
 	return code

@@ -3,7 +3,6 @@ package share
 import (
 	"time"
 
-	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/evidence"
 )
 
@@ -14,7 +13,7 @@ func (a *Actor) recordPoll(now time.Time, w *pendingRequest) {
 		return
 	}
 	if s.closeReader == nil {
-		s.reader = request.Activity(a.env).Open(evidence.NewClient(a.client.ID, a.client.Host), s.group)
+		s.reader = a.env.Activity.Open(evidence.NewClient(a.client.ID, a.client.Host), s.group)
 		s.closeReader = a.holdings.Hold(s.reader.Close)
 	}
 	for _, part := range s.parts {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -54,7 +53,7 @@ func (d *load) checkPlaces() {
 			if topic.state != present || replica == nil {
 				continue
 			}
-			place := partition.ShardOf(replica)
+			place := replica.Shard()
 			if log.disk != "" && log.disk != place.Disk || place.Surplus {
 				d.broken("%s is on %s, and was to move to %q", log.name, place.Path(), log.disk)
 			}

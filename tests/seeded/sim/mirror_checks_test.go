@@ -28,7 +28,7 @@ func (p *sitePair) watchLogs() {
 			nameOf(place), log.final, log.end)
 	}
 	p.standby.eachReplica(func(place history.Place, r *partition.Replica) {
-		state := partition.CopyStateOf(r)
+		state := r.CopyState()
 		compared, wasOpen := p.openEnds[place]
 		hasCause := p.rewinding || wasOpen && r.View().End() > compared
 		p.standby.expect(state.Phase != image.Failed || hasCause || !r.Leadership().Ready,
@@ -137,7 +137,7 @@ func (s *mirrorSite) checkPlanned(topic api.PlannedTopic) {
 // hasForked reports whether any partition knows that it has followed the other site.
 func (s *mirrorSite) hasForked() (forked bool) {
 	s.eachReplica(func(_ history.Place, r *partition.Replica) {
-		forked = forked || partition.CopyStateOf(r).Fork != nil
+		forked = forked || r.CopyState().Fork != nil
 	})
 	return forked
 }

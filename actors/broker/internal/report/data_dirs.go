@@ -46,10 +46,10 @@ func (r *Reporter) disks() []admin.DataDir {
 	dirs := r.diskStates()
 	r.Table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
-			if replica == nil || partition.ShardOf(replica) == nil {
+			if replica == nil || replica.Shard() == nil {
 				continue
 			}
-			path := partition.ShardOf(replica).Disk
+			path := replica.Shard().Disk
 			dir := &dirs[slices.IndexFunc(dirs, func(d admin.DataDir) bool { return d.Path == path })]
 			dir.Replicas++
 			if view := replica.View(); view != nil {

@@ -108,7 +108,7 @@ func (r *Reporter) replicasOn(disk *shard.Condition) (replicas, alone int) {
 	current := r.Current.Image()
 	r.Table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
-			if replica == nil || cmp.Or(partition.ShardOf(replica), r.Shards.Home()).Condition != disk {
+			if replica == nil || cmp.Or(replica.Shard(), r.Shards.Home()).Condition != disk {
 				continue
 			}
 			replicas++

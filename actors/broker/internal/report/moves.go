@@ -26,7 +26,7 @@ func (r *Reporter) moveAlarms() []admin.Alarm {
 		if stalled++; stalled > maxNamedMoves {
 			continue
 		}
-		way := "off " + partition.ShardOf(move.Replica).Path()
+		way := "off " + move.Replica.Shard().Path()
 		if move.To != nil {
 			way = "to " + move.To.Path()
 		}
@@ -48,7 +48,7 @@ func (r *Reporter) pinnedReplicas() map[string]string {
 	r.Table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
 			if replica != nil && pinned[replica.Name()] {
-				shards[replica.Name()] = partition.ShardOf(replica).Name()
+				shards[replica.Name()] = replica.Shard().Name()
 			}
 		}
 		return true

@@ -64,7 +64,7 @@ func (a *Actor) assign(c *kit.Context, mirror *image.Mirror, topics []*image.Top
 		source, problem := a.leaders.find(topic)
 		for index := range int32(len(topic.Partitions)) {
 			replica := hosted.Replica(index)
-			if replica == nil || !replica.Leadership().Ready || !partition.IsCopying(replica) {
+			if replica == nil || !replica.Leadership().Ready || !replica.IsCopying() {
 				continue
 			}
 			known := before[replica]
@@ -72,7 +72,7 @@ func (a *Actor) assign(c *kit.Context, mirror *image.Mirror, topics []*image.Top
 				known, added = progress.NewPartition(c.Now()), true
 			}
 			result.replicas = append(result.replicas, tracked{replica, known})
-			state := partition.CopyStateOf(replica)
+			state := replica.CopyState()
 			if active && state.Phase == image.Following && state.Reached(topic.Copy) {
 				fetched++
 				a.assignPartition(c, result, source, problem, fetcher.Partition{

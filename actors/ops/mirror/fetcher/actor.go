@@ -108,7 +108,7 @@ func (a *Actor) onTick(c *kit.Context) {
 		}
 		a.maybeRenewCurrentAt(c, p)
 		if p.step == fetching && p.tail.laterStart > p.tail.start {
-			a.proposeAll(c, p, p.tail.releaseStart(nil, partition.HoldOf(p.Replica).Start), 0)
+			a.proposeAll(c, p, p.tail.releaseStart(nil, p.Replica.Hold().Start), 0)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (a *Actor) propose(c *kit.Context, p *cursor, request any, end protocol.Off
 }
 
 func (a *Actor) open(c *kit.Context, p *cursor) {
-	if p.become(c, opening); partition.LacksSpace(p.Replica) {
+	if p.become(c, opening); p.Replica.LacksSpace() {
 		a.retry(c, p, errNoSpace)
 		return
 	}

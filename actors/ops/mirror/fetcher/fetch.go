@@ -152,9 +152,9 @@ func (a *Actor) take(c *kit.Context, p *cursor, fetched *kmsg.FetchResponseTopic
 		end: protocol.Offset(fetched.HighWatermark), sentAt: completeAt(sent), now: c.Now().UnixMilli(),
 		compacted: config.Compact, tombstoneMillis: config.Log.DeleteRetentionMs,
 		currentAt: p.Progress.CurrentAt(), keepRetention: a.assignment.KeepRetention,
-		heldStart: partition.HoldOf(p.Replica).Start,
+		heldStart: p.Replica.Hold().Start,
 	}
-	if len(r.records) > 0 && partition.LacksSpace(p.Replica) {
+	if len(r.records) > 0 && p.Replica.LacksSpace() {
 		a.retry(c, p, errNoSpace)
 		return
 	}

@@ -148,7 +148,7 @@ func (m *model) commit(count int) {
 
 // approach takes the partition to a state, through restarts.
 func (m *model) approach(target image.Copy) {
-	for m.commit(len(m.proposed)); !partition.CopyStateOf(m.replica).Reached(&target); m.commit(len(m.proposed)) {
+	for m.commit(len(m.proposed)); !m.replica.CopyState().Reached(&target); m.commit(len(m.proposed)) {
 		if m.must(m.propose(partition.ApproachCopy{Target: target}).Err); m.random.IntN(4) == 0 {
 			m.restart()
 		}
@@ -286,7 +286,7 @@ func (m *model) diverge() int {
 func (m *model) failOver() {
 	end, late := m.replica.View().End(), m.tail
 	m.approach(image.Copy{Phase: image.Promoted, Since: 2})
-	view, fork := m.replica.View(), partition.CopyStateOf(m.replica).Fork
+	view, fork := m.replica.View(), m.replica.CopyState().Fork
 	if fork.Offset != end || view.End() != end+protocol.Offset(fork.AbortedCount) || view.LastStable() != view.End() ||
 		view.Producers() != 0 {
 		m.t.Errorf("got the fork %+v at the end %d, stable up to %d of %d, with %d producers", fork, end,

@@ -37,7 +37,7 @@ func (o *Offers) Of(replicas *partition.Table) (offers []partition.TruncationOff
 	for i := range o.Requests {
 		request := &o.Requests[i]
 		replica := replicas.LookupID(o.Topic, request.Partition)
-		if offer, ready := partition.OfferTruncation(replica, request); ready {
+		if offer, ready := replica.OfferTruncation(request); ready {
 			offers = append(offers, offer)
 		}
 	}

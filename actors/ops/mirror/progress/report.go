@@ -42,7 +42,7 @@ func (b *Board) eachLed(i *image.Image, mirror *image.Mirror, each func(*led)) {
 			if replica == nil {
 				continue
 			}
-			p = led{topic: topic, replica: replica, copy: partition.CopyStateOf(replica), view: replica.View()}
+			p = led{topic: topic, replica: replica, copy: replica.CopyState(), view: replica.View()}
 			if p.view == nil || !replica.Leadership().Ready {
 				continue
 			}
@@ -57,7 +57,7 @@ func (b *Board) eachLed(i *image.Image, mirror *image.Mirror, each func(*led)) {
 			}
 			p.age = now.Sub(since).Abs() // A clock that has gone back proves nothing.
 			if topic.Copy.Follows() {
-				described := partition.DescribeCopy(replica)
+				described := replica.DescribeCopy()
 				p.hole = described.Hole(topic.Copy, replica.Partition)
 				p.holeLasts = described.HasLastingHole(topic.Copy, replica.Partition)
 			}

@@ -43,7 +43,7 @@ type logDirAlteration struct {
 // Start implements call.Task. It blocks on the file system of the data directory.
 func (l *logDirAlteration) Start(q *call.Questions) {
 	l.wanted = wantedLogDirs(l.request)
-	if moves := request.Moves(l.Env); l.refused == protocol.None && moves != nil && len(l.wanted) > 0 {
+	if moves := l.Env.Moves; l.refused == protocol.None && moves != nil && len(l.wanted) > 0 {
 		q.Ask(l.Env.Partitions, func(replyTo kit.Address, token uint64) any {
 			return replicamanager.AlterLogDirs{Replicas: l.wanted, ReplyTo: replyTo, Token: token}
 		})

@@ -55,7 +55,7 @@ func (d *logDirDescription) Start(*call.Questions) {
 		if p.Partition = replica.Partition; view != nil {
 			p.Size = view.Size()
 		}
-		add(partition.ShardOf(replica), replica.Topic, p)
+		add(replica.Shard(), replica.Topic, p)
 		if move, moves := destinations[replica]; moves && view != nil {
 			end, size := move.Progress.Copied()
 			p.IsFuture, p.Size, p.OffsetLag = true, size, int64(max(0, view.End()-max(end, view.LocalStart())))
@@ -76,7 +76,7 @@ func (d *logDirDescription) describeDisks() {
 		home.TotalBytes, home.UsableBytes = space.Total, space.Free
 	}
 	d.response.Dirs = append(d.response.Dirs, home)
-	moves := request.Moves(d.env)
+	moves := d.env.Moves
 	if moves == nil {
 		return
 	}
@@ -101,9 +101,9 @@ func (d *logDirDescription) describeDisks() {
 // destinations returns the moves that lead to another directory.
 func (d *logDirDescription) destinations() map[*partition.Replica]mover.Move {
 	found := map[*partition.Replica]mover.Move{}
-	if moves := request.Moves(d.env); moves != nil {
+	if moves := d.env.Moves; moves != nil {
 		for _, move := range moves.Moves() {
-			if move.To != nil && move.To.Disk != partition.ShardOf(move.Replica).Disk {
+			if move.To != nil && move.To.Disk != move.Replica.Shard().Disk {
 				found[move.Replica] = move
 			}
 		}

@@ -22,7 +22,7 @@ func TakeCut(env *request.Env, client request.Client, r *protocol.Request) call.
 	if env.Refusal(client, acl.ClusterAction, acl.Cluster) != protocol.None {
 		task.response = cuts.Response{Denied: true}
 	} else {
-		task.to = request.Mirrors(env)
+		task.to = env.Mirrors
 	}
 	return task
 }

@@ -72,7 +72,7 @@ func (c *ChangeTask) Start(q *call.Questions) {
 		if item.Done {
 			continue
 		}
-		if request.IsStalled(c.Env) {
+		if c.Env.IsStalled() {
 			item.Err, item.Done = errStalled, true
 			continue
 		}

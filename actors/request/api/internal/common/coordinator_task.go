@@ -85,7 +85,7 @@ func NewGroupsTask(env *request.Env, client request.Client) *CoordinatorTask {
 	return &CoordinatorTask{
 		Timeout: env.Settings.RequestTimeout,
 		Tell: func(one *CoordinatorCall, replyTo kit.Address, token uint64) {
-			if request.RedirectsKey(env, image.OffsetsTopic, one.Key) {
+			if env.RedirectsKey(image.OffsetsTopic, one.Key) {
 				replyTo.Tell(coordinatorkit.Answered{Token: token, Code: protocol.NotCoordinator})
 				return
 			}

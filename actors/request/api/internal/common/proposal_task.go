@@ -39,7 +39,7 @@ func (p *ProposalTask) Start(q *call.Questions) {
 		if item.Replica == nil {
 			continue
 		}
-		if request.Redirects(p.Env, item.Replica) {
+		if p.Env.Redirects(item.Replica) {
 			item.Code = protocol.NotLeaderOrFollower
 			continue
 		}

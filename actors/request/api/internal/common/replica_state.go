@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -44,7 +43,7 @@ func (v ClusterView) CheckLeader(replica *partition.Replica, epoch protocol.Lead
 	case epoch != protocol.NoLeaderEpoch && epoch > s.Leadership.Epoch:
 		return s, protocol.UnknownLeaderEpoch
 	case s.Leadership.Node != v.Env.NodeID && !anyReplica, s.View == nil, replica.Restoring(s.View),
-		request.Redirects(v.Env, replica):
+		v.Env.Redirects(replica):
 		return s, protocol.NotLeaderOrFollower
 	}
 	return s, protocol.None

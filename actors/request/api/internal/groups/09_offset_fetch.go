@@ -34,7 +34,7 @@ func OffsetFetch(env *request.Env, client request.Client, r *protocol.Request) c
 		groupCall := common.NewGroupCall(env, client, f.wanted[i].Group, acl.Describe, f.fetches[i])
 		task.Items = append(task.Items, groupCall)
 	}
-	if len(task.Items) == 1 && request.UsesLibrdkafka(client) {
+	if len(task.Items) == 1 && client.UsesLibrdkafka() {
 		return &offsetFetchRelay{task, env, f.fetches[0], env.Now().Add(relayTime)}
 	}
 	return task

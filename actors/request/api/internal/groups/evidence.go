@@ -88,11 +88,11 @@ func (b *reportBuilder) addActivity(query *evidence.Query) {
 		topics[topic] = true
 	}
 	b.clients = activity.NewClients(query.Clients)
-	b.Fetches, b.Incomplete = request.Activity(b.Env).Fetches(now, b.clients, topics)
+	b.Fetches, b.Incomplete = b.Env.Activity.Fetches(now, b.clients, topics)
 	b.Fetches = slices.DeleteFunc(b.Fetches, func(f evidence.Fetch) bool {
 		return f.ShareGroup != "" && !b.groups[f.ShareGroup]
 	})
-	denials, throttles := request.Activity(b.Env).Incidents(now)
+	denials, throttles := b.Env.Activity.Incidents(now)
 	b.allDenials = query.AllDenials && b.Env.May(b.Client, acl.Describe, acl.Cluster)
 	for denial, last := range denials {
 		if denial.Group != "" || topics[denial.Topic] || b.allDenials {

@@ -58,7 +58,7 @@ func (r *offsetFetchRelay) Answer(q *call.Questions, reply any) {
 func (r *offsetFetchRelay) maybeRetry(q *call.Questions) {
 	switch r.Items[0].Code {
 	case protocol.NotCoordinator, protocol.CoordinatorNotAvailable, protocol.CoordinatorLoadInProgress:
-		if r.env.Now().Before(r.until) && !request.IsStalled(r.env) {
+		if r.env.Now().Before(r.until) && !r.env.IsStalled() {
 			q.After(relayBackoff)
 		}
 	}

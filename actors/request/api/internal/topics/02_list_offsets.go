@@ -223,7 +223,7 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 		}
 		found.Offset, found.LeaderEpoch = int64(o.end(s)), int32(s.Leadership.Epoch)
 		if admintag.CopyTag.IsIn(&o.request.UnknownTags) {
-			admintag.CopyTag.Set(&found.UnknownTags, partition.DescribeCopy(replica))
+			admintag.CopyTag.Set(&found.UnknownTags, replica.DescribeCopy())
 		}
 	case timeEarliest, timeEarliestLocal, timeLatestTiered, timeEarliestPending:
 		if at := specialOffset(s.View, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {

@@ -32,7 +32,7 @@ import (
 //	9    flexible
 //	10   topic ids in responses
 //	12   topics asked for by id; names may be null
-//	13   a top-level error code (KIP-1102); see request.SendsAway
+//	13   a top-level error code (KIP-1102); see request.Env.SendsAway
 //
 // A missing topic is created automatically if the client and the broker allow it, and the response waits
 // until its partitions have leaders. Clients retry on LEADER_NOT_AVAILABLE and would succeed without that

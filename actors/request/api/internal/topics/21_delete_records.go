@@ -65,7 +65,7 @@ func checkDeletable(view common.ClusterView, name string) protocol.Code {
 		return protocol.None // Each partition is reported as unknown.
 	case image.IsInternal(name):
 		return protocol.InvalidTopicException
-	case request.GuardOf(view.Env, view.Image, topic) != nil:
+	case view.Env.GuardOf(view.Image, topic) != nil:
 		return protocol.PolicyViolation
 	case topic.Copy.Is(image.Importing): // A compacted topic begins where its source does.
 	case !kafkaconfig.EffectiveTopic(view.Env.Layers(view.Image, topic)).Delete:

@@ -102,7 +102,7 @@ func (t *transactionalCommit) Start(q *call.Questions) {
 		return
 	}
 	replica := t.partition()
-	if replica == nil || !replica.Leadership().Ready || request.Redirects(t.Env, replica) {
+	if replica == nil || !replica.Leadership().Ready || t.Env.Redirects(replica) {
 		t.code = protocol.NotCoordinator
 		return
 	}

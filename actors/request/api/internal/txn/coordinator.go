@@ -16,11 +16,14 @@ import (
 // newTransactionsTask returns a task that sends its calls to transaction coordinators. The caller sets Items
 // and Respond.
 func newTransactionsTask(env *request.Env, client request.Client) *common.CoordinatorTask {
-	from := request.ConnectionOf(client)
+	var from coordinatorkit.Connection
+	if client.Connection != nil {
+		from = *client.Connection
+	}
 	return &common.CoordinatorTask{
 		Timeout: env.Settings.RequestTimeout,
 		Tell: func(one *common.CoordinatorCall, replyTo kit.Address, token uint64) {
-			if request.RedirectsKey(env, image.TransactionsTopic, one.Key) {
+			if env.RedirectsKey(image.TransactionsTopic, one.Key) {
 				replyTo.Tell(coordinatorkit.Answered{Token: token, Code: protocol.NotCoordinator})
 				return
 			}
