@@ -18,5 +18,5 @@
 // The package uses no socket, actor, clock or logger, and has no mutable state. Record batches are in package
 // batch. Any package may import protocol, and protocol imports no other package of Chronik.
 //
-// This package is part of the supported API (docs/use/embedding.md).
+// Only the error codes and the errors that docs/use/embedding.md lists are part of the supported API.
 package protocol

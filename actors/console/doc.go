@@ -33,7 +33,7 @@
 //	what                           bound             at the bound
 //	concurrent search steps        maxSearches       up to maxWaiting wait, further ones are refused
 //
-// The package has no pages and keeps no sessions. It is imported by actors/broker and pages. Host, Pages and
-// the types that they expose are supported, because broker.Options.Pages uses them. The rest of this package
-// is not part of the supported API.
+// The package has no pages and keeps no sessions. It is imported by actors/broker and pages.
+//
+// This package is not part of the supported API.
 package console

@@ -15,5 +15,5 @@
 // It has one transaction for each client, so a slow partition would hold up the others. And its goroutines
 // cannot run in the deterministic simulation.
 //
-// This package is not part of the supported API, except for the types that actors/broker exposes.
+// This package is not part of the supported API, except for the types that have an alias in actors/broker.
 package kafkaclient

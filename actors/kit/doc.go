@@ -1,13 +1,12 @@
 // Package kit is the small actor library that the broker is written with: protoactor-go with stricter rules.
-// It is part of the supported API. A program that embeds a broker needs only a few of its names:
+// Only the names that docs/use/embedding.md lists are part of the supported API. They include:
 //
 //   - [Ask] sends a request to an actor from ordinary code and waits for the response.
 //   - [Address] identifies an actor, and [ErrStopped] reports that the actor is gone.
 //   - [Clock] and [SetClock] control time in tests.
 //   - [Faults] makes actors panic, stall or drop messages in tests.
-//   - [HostProps] spawns a broker inside the program's own protoactor system.
 //
-// The rest is for writing actors; start with [Actor], [Spec], [Context] and [System]. The broker imports
+// The rest is for the broker's actors; start with [Actor], [Spec], [Context] and [System]. The broker imports
 // protoactor-go only here. kit uses that library's supervision tree, registry and lifecycle, and has its
 // own mailbox, dispatcher, timers and death watch.
 //

@@ -27,6 +27,5 @@
 //   - Exchange.Step may block, to derive keys or to wait in the Queue. An actor that others depend on must
 //     not call it.
 //
-// The types that the supported packages expose through console.Host keep their names. Apart from that, this
-// package is not part of the supported API.
+// This package is not part of the supported API.
 package login

@@ -76,6 +76,5 @@
 // The package does not parse requests, and has neither connections nor timers. It is imported by
 // actors/partition/replicamanager, the request packages and actors/frontend/conn.
 //
-// The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package partition

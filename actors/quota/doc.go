@@ -42,6 +42,5 @@
 // enforce throttle times; actors/frontend/conn and actors/request/api do. It is imported by those and by
 // actors/broker.
 //
-// The types that the supported packages expose through request.Env keep their names. Apart from that, this
-// package is not part of the supported API.
+// This package is not part of the supported API.
 package quota

@@ -17,6 +17,5 @@
 // The package has no global state: Env is built once and never changes. It is imported by the packages above
 // and by those that pass requests to them, such as actors/frontend/conn, localactor and actors/broker.
 //
-// Env and the types that it exposes are supported, because they can be reached from local.Options. The rest
-// of this package is not part of the supported API.
+// This package is not part of the supported API.
 package request

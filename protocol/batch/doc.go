@@ -31,6 +31,5 @@
 // formats v0 and v1, which other clusters may still hold, can only be converted (ToV2). The package imports
 // protocol, internal/liveness and the compression libraries, and any package above protocol may import it.
 //
-// Batch and the types that its methods use are supported, because they can be reached from supported
-// packages. The rest of this package is not part of the supported API.
+// This package is not part of the supported API.
 package batch

@@ -22,6 +22,5 @@
 //	Sends     Applied, unless the Apply is Silent (group), Proposed (callers), janitor.Captured (janitor),
 //	          SnapshotOpened (host), Held, Taken, Finished (catchup)
 //
-// This package is not part of the supported API, except for the type Stream, which broker.Options.Transport
-// exposes.
+// This package is not part of the supported API.
 package applier

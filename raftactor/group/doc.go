@@ -137,6 +137,5 @@
 // The new unit does not mistake responses to the old unit for its own. An Address refers to one incarnation
 // of an actor, and tokens carry the incarnation as well, for responses that arrive indirectly.
 //
-// This package is not part of the supported API, except for the types Want and MembersChanged, which
-// supported packages expose.
+// This package is not part of the supported API.
 package group

@@ -80,6 +80,5 @@
 // It does not interpret Raft messages, calls and notices. Imported by raftactor, raftactor/group and the
 // packages that talk to their counterparts on other nodes.
 //
-// This package is not part of the supported API, except for Transport and End, which broker.Options.Transport
-// exposes.
+// This package is not part of the supported API.
 package link

@@ -56,7 +56,7 @@
 // window before that, and adapts the width to the record sizes that it has seen. A response begins with a
 // whole batch, and the window is extended to include it, so that no batch is decoded twice.
 //
-// The package does not locate leaders. The console, its pages and chronik-server read import it. Query, Found
-// and the types of their fields are supported, because console.Host.Search uses them. The rest of this
-// package is not part of the supported API.
+// The package does not locate leaders. The console, its pages and chronik-server read import it.
+//
+// This package is not part of the supported API.
 package search

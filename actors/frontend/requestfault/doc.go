@@ -44,6 +44,5 @@
 // actors/frontend/conn calls Match and carries out the Hit. actors/ops/admin, actors/broker and chroniktest
 // fill the Set. The package knows no actors, sockets or clocks.
 //
-// Set and the types that it exposes are supported, because they can be reached from broker.Options. The rest
-// of this package is not part of the supported API.
+// This package is not part of the supported API.
 package requestfault

@@ -54,5 +54,5 @@
 // predecessor with that id, and then reads the committed offset. It recovers from every failed transaction in
 // the same way, so it never has to guess whether a commit has succeeded.
 //
-// This package is not part of the supported API, except for the types that actors/broker exposes.
+// This package is not part of the supported API, except for the types that have an alias in actors/broker.
 package consumer

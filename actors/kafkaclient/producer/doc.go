@@ -42,5 +42,5 @@
 // topic by its id where the broker supports that. When the id changes, the records that were certainly not
 // written get a partition of the new topic, and the others fail with ErrTimeout.
 //
-// This package is not part of the supported API, except for the types that actors/broker exposes.
+// This package is not part of the supported API, except for the types that have an alias in actors/broker.
 package producer

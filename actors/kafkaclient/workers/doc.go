@@ -46,5 +46,5 @@
 //	                                    the record; lost outcomes are logged
 //	the group cannot be configured      the member does not join, reports the cause, and tries again
 //
-// This package is not part of the supported API, except for the types that actors/broker exposes.
+// This package is not part of the supported API, except for the types that have an alias in actors/broker.
 package workers

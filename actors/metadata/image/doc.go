@@ -19,6 +19,5 @@
 //
 // Any package above storage may import this package.
 //
-// The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package image

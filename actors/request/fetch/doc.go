@@ -38,6 +38,5 @@
 // A response refers to regions of the log. Large batches go from the page cache to the socket, and small ones
 // from the buffers in which they were verified. The actor is spawned by actors/frontend/conn.
 //
-// Sessions is supported, because it can be reached from local.Options. The rest of this package is not part
-// of the supported API.
+// This package is not part of the supported API.
 package fetch

@@ -42,6 +42,5 @@
 //
 // It does not dial and does not interpret what it passes on. Imported by raftactor.
 //
-// This package is not part of the supported API, except for Transport, Listener and PeerConn, which
-// broker.Options.Transport exposes.
+// This package is not part of the supported API.
 package server

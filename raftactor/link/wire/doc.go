@@ -108,6 +108,5 @@
 // At the receiver each entry has memory of its own, so a follower can keep an entry without copying it, and
 // keeps no other data alive by that.
 //
-// This package is not part of the supported API, except for Item and the types of its fields, which
-// broker.Options.Transport exposes.
+// This package is not part of the supported API.
 package wire

@@ -12,7 +12,7 @@ import (
 
 // Dozens of packages reach these types, and each of them would compile the containers again.
 func TestSharedTypesHideGenericContainers(t *testing.T) {
-	seen := map[reflect.Type]bool{reflect.TypeFor[image.ClientMetrics](): true} // The released API exposes it.
+	seen := map[reflect.Type]bool{reflect.TypeFor[image.ClientMetrics](): true} // It is an alias of such a container.
 	var check func(path string, of reflect.Type)
 	check = func(path string, of reflect.Type) {
 		if seen[of] {

@@ -63,11 +63,11 @@ const (
 
 // largeTypes are the types above maxMethods or maxFields, each with the reason why it is not split.
 var largeTypes = map[string]string{
-	"actors/metadata/image.Image":               "programs use its methods, and it is one immutable value",
-	"actors/partition.Replica":                  "programs use its fields and methods",
-	"actors/config.Config":                      "programs use its fields, which are the keys of the file",
-	"actors/request.Env":                        "programs use its fields",
-	"storage/partitionlog.Compaction":           "programs can name it; its fields are the state of one pass",
+	"actors/metadata/image.Image":               "it is one immutable value, and its methods are independent queries",
+	"actors/partition.Replica":                  "its fields are values that its actors publish independently, without a lock",
+	"actors/config.Config":                      "its fields are the keys of the file, and programs set them",
+	"actors/request.Env":                        "its fields are independent sources of the request handlers",
+	"storage/partitionlog.Compaction":           "its fields are the state of one pass",
 	"storage/partitionlog.files":                "its parts would need a pointer back to it for their I/O",
 	"actors/ops/admin.Status":                   "its fields are the keys of a JSON document",
 	"actors/ops/admin.Options":                  "its fields are independent sources of the routes",

@@ -22,6 +22,5 @@
 // The package does not authenticate clients: actors/frontend/conn supplies principals and hosts as strings.
 // Any package above storage may import it.
 //
-// The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package acl

@@ -24,6 +24,5 @@
 // The list is that of Kafka 4.4. The package is pure and does not know which levels are finalized; the image
 // does. Any package above storage may import it.
 //
-// The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package features

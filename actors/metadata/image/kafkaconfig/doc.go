@@ -23,6 +23,5 @@
 // The package is pure: it knows no actor and keeps no state. Imported by actors/metadata, actors/partition,
 // the request packages and actors/broker.
 //
-// The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package kafkaconfig

@@ -21,6 +21,5 @@
 //
 // The package does not measure or throttle; actors/quota does. Any package above storage may import it.
 //
-// The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package quotas

@@ -6,6 +6,5 @@
 // A user has one credential for each mechanism (KIP-554), with its own salt and iteration count.
 // Credentials are redacted when they are printed. Any package above protocol may import this package.
 //
-// The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package users
