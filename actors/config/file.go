@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,6 +9,8 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // tomlFile applies the keys of one TOML text to a Config. It walks the syntax tree rather than decoding
@@ -25,10 +28,13 @@ type tomlFile struct {
 
 // apply reads the text. Wrong syntax is one problem and nothing of the file is used then.
 func (f *tomlFile) apply(text []byte) {
-	text, err := decodeText(text)
+	text, err := textfile.DecodeUTF8(text)
 	if err != nil {
 		f.problems.add(f.name, "", err.Error())
 		return
+	}
+	if !bytes.Contains(text, []byte("\n")) { // TOML does not know CR as a line end.
+		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
 	// The library's own decoder first: it knows all of TOML's rules, such as keys given twice.
 	if err := toml.Unmarshal(text, &map[string]any{}); err != nil {

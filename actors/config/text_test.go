@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // TestATextMeansTheSameHoweverItIsSaved: env files of Windows, docker --env-file and copied paths add what
@@ -161,7 +163,7 @@ func TestAFileMeansTheSameHoweverItIsSaved(t *testing.T) {
 		"by Windows":       []byte("\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")),
 		"with old ends":    []byte(strings.ReplaceAll(text, "\n", "\r")),
 		"UTF-16":           inUTF16(strings.ReplaceAll(text, "\n", "\r\n"), binary.LittleEndian, true),
-		"UTF-16, no mark":  inUTF16(text, binary.LittleEndian, false),
+		"with two marks":   []byte("\ufeff\ufeff" + text),
 		"big UTF-16":       inUTF16(text, binary.BigEndian, true),
 		"without last end": []byte(strings.TrimSuffix(text, "\n")),
 	} {
@@ -177,6 +179,8 @@ func TestAFileFromAWordProcessorIsToldWhatIsWrong(t *testing.T) {
 		"node_id = 1\ndata_dir = “/data”":     "f:2: has the typographic quote “; use \" instead",
 		"node_id = 1\n\u00a0data_dir = 'x'":   "f:2: has a special space, U+00A0; use an ordinary one instead",
 		"node_id = 1\nrack = 'Gr\xf6\xdfe'\n": "f: line 2 is not UTF-8; save the file in that encoding",
+
+		string(inUTF16("node_id = 1", binary.LittleEndian, false)): "f: " + textfile.ErrZeroByte.Error(),
 	} {
 		if _, _, err := Load(Source{Path: "f", Text: []byte(text)}); err == nil || err.Error() != want {
 			t.Errorf("%q:\n got %v\nwant %s", text, err, want)

@@ -10,11 +10,9 @@ import (
 	"net/url"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 const (
@@ -85,8 +83,7 @@ func fetchJSON(ctx context.Context, client *http.Client, address, accessToken st
 
 // readDocument reads at most maxDocumentBytes, and returns UTF-8 without a byte order mark.
 func readDocument(from io.Reader) ([]byte, error) {
-	text := transform.NewReader(from, unicode.BOMOverride(transform.Nop))
-	data, err := io.ReadAll(io.LimitReader(text, maxDocumentBytes+1))
+	data, err := io.ReadAll(io.LimitReader(textfile.NewReader(from), maxDocumentBytes+1))
 	if err == nil && len(data) > maxDocumentBytes {
 		err = fmt.Errorf("more than %d bytes", maxDocumentBytes)
 	}

@@ -44,7 +44,7 @@ func TestProfileCommandsKeepAHandEditedFile(t *testing.T) {
 	contains(text)
 	sh.run(exitOK, "profile remove old", "no default")
 	sh.run(exitOK, "profile remove inline")
-	contains("\ufeff# Ours.\r\nuse = '' # for now\r\n\r\n# The end.\r\n\r\n")
+	contains("# Ours.\r\nuse = '' # for now\r\n\r\n# The end.\r\n\r\n")
 
 	shell{t: t}.with("CHRONIK_PROFILES="+configFile(t, "profile = {a = {server = 'a'}}")).run(exitFailed, "profile remove a", "nothing was changed")
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/itchyny/gojq"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Decoded is the result of decoding a key or a value by its schema. It is zero if the data names no schema.
@@ -76,7 +78,7 @@ func (m *meter) parse(data []byte) (value any, err error) {
 	if err := m.charge(parseCost(data)); err != nil {
 		return nil, err
 	}
-	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(data, []byte("\ufeff"))))
+	decoder := json.NewDecoder(bytes.NewReader(textfile.TrimMark(data)))
 	decoder.UseNumber()
 	if err := decoder.Decode(&value); err != nil {
 		return nil, errNotJSON

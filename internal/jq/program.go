@@ -8,6 +8,8 @@ import (
 
 	"github.com/itchyny/gojq"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // MaxSourceBytes bounds the text of all expressions of a Program together.
@@ -82,7 +84,7 @@ func (p *Program) addColumn(column string, library map[signature]string) error {
 }
 
 func (p *Program) compile(source string, library map[signature]string) (compiled expression, err error) {
-	if source = strings.TrimSpace(strings.TrimPrefix(source, "\ufeff")); source == "" {
+	if source = strings.TrimSpace(textfile.TrimMark(source)); source == "" {
 		return compiled, errors.New("an expression is empty")
 	}
 	query, err := gojq.Parse(source)

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/chronik-go/chronik/internal/textfile"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -67,7 +68,7 @@ func readProperties(fsys vfs.FS, name string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := strings.TrimPrefix(string(data), "\ufeff")
+	text := textfile.TrimMark(string(data))
 	values, err := parseProperties(text)
 	if err != nil {
 		return nil, err

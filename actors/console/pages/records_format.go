@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/internal/schema/formats"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // recordRow is a record as a page shows it.
@@ -97,7 +98,7 @@ func inFull(b search.Bytes) bytesShown {
 // indentJSON returns nil unless b is a JSON object or array. It changes only white space, so numbers keep
 // their digits, and keys their order.
 func indentJSON(b search.Bytes) []byte {
-	data := bytes.TrimSpace(bytes.TrimPrefix(b.Data, []byte("\ufeff")))
+	data := bytes.TrimSpace(textfile.TrimMark(b.Data))
 	if !b.Whole() || len(data) == 0 || data[0] != '{' && data[0] != '[' {
 		return nil
 	}

@@ -135,7 +135,7 @@ func (v *pageRequest) encodeField(field string, text []byte) ([]byte, error) {
 		}
 		return nil, err
 	}
-	encoded, err := encoder.Encode([]byte(strings.TrimPrefix(string(text), "\ufeff")))
+	encoded, err := encoder.Encode(text)
 	if err != nil {
 		return nil, misuse("The %s does not fit version %d of %s: %v", field, encoder.Version, subject, err)
 	}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // orUnescaped returns a matcher that also accepts JSON which matches without its optional escapes. Python
@@ -16,7 +18,7 @@ func (m matcher) orUnescaped() matcher {
 			return true
 		}
 		hasEscapes := bytes.Contains(data, []byte(`\u`)) || bytes.Contains(data, []byte(`\/`))
-		return hasEscapes && m(unescape(data)) && json.Valid(bytes.TrimPrefix(data, []byte("\ufeff")))
+		return hasEscapes && m(unescape(data)) && json.Valid(textfile.TrimMark(data))
 	}
 }
 

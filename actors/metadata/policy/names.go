@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // synonyms are Kafka's further names for settings, with the unit of their numbers.
@@ -20,7 +22,7 @@ var synonyms = map[string]struct{ key, unit string }{
 func SettingOf(name, value string) (key, converted string) {
 	name = strings.ToLower(strings.TrimSpace(name))
 	// Config.Set removes quotes too, but only after a value would have had to be inverted or given its unit.
-	bare := strings.Trim(value, " \t\r\n\ufeff\"'")
+	bare := strings.Trim(textfile.TrimMark(value), " \t\r\n\"'")
 	if key, converted = KeyOf(name, bare); key != "" {
 		return key, converted
 	}

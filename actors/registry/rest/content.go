@@ -17,6 +17,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 const mediaTypeV1 = "application/vnd.schemaregistry.v1+json"
@@ -102,7 +103,7 @@ func (q *request) decodeBody(into any) error {
 	if data, err = charset.NewDecoder().Bytes(data); err != nil || !utf8.Valid(data) {
 		return catalog.Errorf(http.StatusBadRequest, "The request body is not valid in its character encoding")
 	}
-	if data = bytes.TrimSpace(bytes.TrimPrefix(data, []byte("\uFEFF"))); len(data) == 0 {
+	if data = bytes.TrimSpace(textfile.TrimMark(data)); len(data) == 0 {
 		return catalog.Errorf(http.StatusUnprocessableEntity, "The request body is empty")
 	}
 	err = json.Unmarshal(data, into)

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // maxPasswordBytes limits what is read as a password, so that a wrong file is noticed at once.
@@ -43,7 +43,7 @@ func newPassword(s *session.Session, file, user string) (string, error) {
 
 // passwordIn returns the first line of a text. It does not wait for more: a person may type it into a pipe.
 func passwordIn(from io.Reader, name string) (string, error) {
-	text, err := bufio.NewReader(io.LimitReader(session.InUTF8(from), maxPasswordBytes+1)).ReadBytes('\n')
+	text, err := bufio.NewReader(io.LimitReader(textfile.NewReader(from), maxPasswordBytes+1)).ReadBytes('\n')
 	switch {
 	case err != nil && !errors.Is(err, io.EOF):
 		return "", ops.Misuse("new password: %v", err)
@@ -51,12 +51,12 @@ func passwordIn(from io.Reader, name string) (string, error) {
 		return "", ops.Misuse("new password: %s has more than %s; this cannot be right",
 			name, show.Bytes(maxPasswordBytes))
 	}
-	password := session.FirstLine(text)
+	if text, err = textfile.DecodeUTF8(text); err != nil {
+		return "", ops.Misuse("new password: %s: %v", name, err)
+	}
+	password := session.FirstLine(string(text))
 	if password == "" {
 		return "", ops.Misuse("new password: the first line of %s is empty", name)
-	}
-	if strings.ContainsRune(password, 0) {
-		return "", ops.Misuse("new password: %s has a zero byte; save it as UTF-8", name)
 	}
 	return password, nil
 }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 const (
@@ -91,9 +91,12 @@ func (p *campaign) checkFile() error {
 
 // splitLines returns the lines that are not blank. With a separator, each begins with its key.
 func splitLines(from io.Reader, separator string) (records []record, err error) {
-	text, err := io.ReadAll(session.InUTF8(from))
+	text, err := io.ReadAll(from)
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
 	number := 0
-	for line := range bytes.Lines(bytes.TrimPrefix(text, []byte("\ufeff"))) {
+	for line := range bytes.Lines(text) {
 		number++
 		next, found := record{value: bytes.TrimSpace(line)}, true
 		if len(next.value) == 0 {

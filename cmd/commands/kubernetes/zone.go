@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 type zoneCommand struct {
@@ -65,9 +66,12 @@ func ApplyZone(settings *config.Config) error {
 		return nil
 	}
 	zone, err := os.ReadFile(settings.Kubernetes.ZoneFile)
+	if err == nil {
+		zone, err = textfile.DecodeUTF8(zone)
+	}
 	if err != nil {
 		return fmt.Errorf("kubernetes.zone_file: %w", err)
 	}
-	settings.Rack = strings.Trim(string(zone), "\ufeff \t\r\n")
+	settings.Rack = strings.TrimSpace(string(zone))
 	return nil
 }

@@ -13,18 +13,16 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-const byteOrderMark = "\ufeff"
-
 // document is the file while it is edited. Each edit changes both the text and the decoded profiles, so that
 // result can check the one against the other.
 type document struct {
 	*session.Profiles
-	body string // It is the text without a byte order mark, and is empty or ends with a line end.
+	body string // It is empty or ends with a line end.
 	eol  string
 }
 
 func newDocument(file *session.Profiles) *document {
-	d := &document{Profiles: file, body: strings.TrimPrefix(file.Text, byteOrderMark), eol: "\n"}
+	d := &document{Profiles: file, body: file.Text, eol: "\n"}
 	if strings.Contains(d.body, "\r\n") {
 		d.eol = "\r\n"
 	}
@@ -73,11 +71,7 @@ func (d *document) use(name string) {
 
 // result returns the edited file, unless its text means anything else than was intended.
 func (d *document) result() (*session.Profiles, error) {
-	text := d.body
-	if strings.HasPrefix(d.Text, byteOrderMark) {
-		text = byteOrderMark + text
-	}
-	got, err := session.ParseProfiles(d.Path, text)
+	got, err := session.ParseProfiles(d.Path, d.body)
 	same := func(a, b session.Profile) bool { return reflect.DeepEqual(a, b) }
 	if err != nil || got.Use != d.Use || !maps.EqualFunc(got.Profile, d.Profile, same) {
 		return nil, fmt.Errorf("nothing was changed: %s cannot be edited safely; "+

@@ -120,7 +120,7 @@ func TestTypeAndEncodingOfAFile(t *testing.T) {
 		sh.run(0, "add "+kind+" schema.json", "the "+kind+" schema was added")
 		windows := "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")
 		little, _ := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder().String(windows)
-		big, _ := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String(text)
+		big, _ := unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String(text)
 		for _, sh.stdin = range []string{windows, little, big} {
 			sh.run(0, "add "+kind+" -", "is already version 1")
 			sh.run(0, "diff "+kind+" - --json", `"equal":true`)

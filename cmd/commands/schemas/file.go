@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/internal/adminclient/schemas"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // fileFlags describe the schema in a file.
@@ -33,11 +34,17 @@ func (f *fileFlags) read(s *session.Session, path string) (*schemas.Proposal, er
 	}
 	text, err := s.ReadInterruptibly(func() (string, error) {
 		limit := int64(schema.MaxLimits.Bytes)
-		text, err := io.ReadAll(io.LimitReader(session.InUTF8(input), limit+1))
+		text, err := io.ReadAll(io.LimitReader(textfile.NewReader(input), limit+1))
 		if int64(len(text)) > limit {
 			return "", ops.Misuse("%s is larger than %s, the limit for any schema", path, show.Bytes(limit))
 		}
-		return string(text), err
+		if err == nil {
+			text, err = textfile.DecodeUTF8(text)
+		}
+		if err != nil {
+			return "", ops.Misuse("%s: %v", path, err)
+		}
+		return string(text), nil
 	})
 	return &schemas.Proposal{
 		Text: text, File: path, Type: f.Type, References: f.References, Normalize: f.Normalize,

@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Profile is how one cluster is reached.
@@ -106,7 +107,7 @@ func ReadProfiles(environ []string) (*Profiles, error) {
 // ParseProfiles decodes the content of the file at path.
 func ParseProfiles(path, text string) (*Profiles, error) {
 	found := &Profiles{Path: path, Text: text}
-	decoder := toml.NewDecoder(strings.NewReader(strings.TrimPrefix(text, "\ufeff")))
+	decoder := toml.NewDecoder(strings.NewReader(text))
 	if err := decoder.DisallowUnknownFields().Decode(found); err != nil {
 		return nil, ops.Misuse("%s", tomlProblem(path, err))
 	}
@@ -172,4 +173,16 @@ func ReadSmall(path string) ([]byte, error) {
 		err = fmt.Errorf("%s has more than %s; this cannot be the right file", path, show.Bytes(maxFileBytes))
 	}
 	return text, err
+}
+
+// readText is ReadSmall for a file that textfile.Decode takes.
+func readText(path string) ([]byte, error) {
+	text, err := ReadSmall(path)
+	if err != nil {
+		return nil, err
+	}
+	if text, err = textfile.Decode(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return text, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // mechanism reports whether the session logs in, and returns the mechanism if one was chosen.
@@ -101,7 +102,7 @@ func readSecret(kind, path string, secret *string) error {
 	if err != nil {
 		return ops.Misuse("%s: %v", kind, err)
 	}
-	if *secret = FirstLine(text); *secret == "" {
+	if *secret = FirstLine(string(text)); *secret == "" {
 		return ops.Misuse("%s: the first line of %s is empty", kind, path)
 	}
 	return nil
@@ -111,16 +112,16 @@ func readSecret(kind, path string, secret *string) error {
 // as they do where it is typed. Only what Windows adds to files with variables goes.
 func secretVariable(environ []string, name string) string {
 	for _, pair := range environ {
-		key, value, found := strings.Cut(strings.TrimPrefix(pair, "\ufeff"), "=")
+		key, value, found := strings.Cut(textfile.TrimMark(pair), "=")
 		if found && key == name {
-			return FirstLine([]byte(value))
+			return FirstLine(textfile.TrimMark(value))
 		}
 	}
 	return ""
 }
 
-// FirstLine returns the first line of text, without a byte order mark or a carriage return.
-func FirstLine(text []byte) string {
-	first, _, _ := strings.Cut(strings.TrimPrefix(string(text), "\ufeff"), "\n")
+// FirstLine returns the first line of text, without a carriage return.
+func FirstLine(text string) string {
+	first, _, _ := strings.Cut(text, "\n")
 	return strings.TrimSuffix(first, "\r")
 }

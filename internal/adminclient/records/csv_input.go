@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/internal/schema/serde"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // CSV says how rows become records. The cells are the fields of the record if the table has all columns of
@@ -63,7 +64,7 @@ func (c *csvInput) readHeader() (err error) {
 	}
 	columns := map[string]int{}
 	for i, name := range c.names {
-		if c.names[i] = strings.TrimSpace(strings.TrimPrefix(name, byteOrderMark)); c.names[i] == "" {
+		if c.names[i] = strings.TrimSpace(textfile.TrimMark(name)); c.names[i] == "" {
 			continue
 		}
 		name = strings.ToLower(c.names[i])

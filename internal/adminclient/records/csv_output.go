@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // recordColumns are the columns that CSVOutput prints. An empty key cell is null and an empty value cell is
@@ -35,7 +37,7 @@ func (o *CSVOutput) Header(withBOM bool) string {
 func (o *CSVOutput) HeaderOf(titles []string, withBOM bool) string {
 	row := string(o.appendCells(nil, titles))
 	if withBOM {
-		return byteOrderMark + row
+		return textfile.Mark + row
 	}
 	return row
 }

@@ -7,13 +7,10 @@ import (
 	"fmt"
 	"io"
 
-	"golang.org/x/text/encoding/unicode"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 const buffered = 256 << 10
-
-// byteOrderMark is written by some editors at the start of a file. It is not part of the text.
-const byteOrderMark = "\ufeff"
 
 var errTooLong = errors.New("it is larger than the topic allows (max.message.bytes)")
 
@@ -24,7 +21,7 @@ type input struct {
 	maxBytes int  // The limit for a line, and for a record of several lines.
 	number   int  // The number of the last line, from 1.
 	splitCR  bool // A lone CR ends a line too.
-	textOnly bool // The format has no zero bytes, so one at the start reveals UTF-16.
+	textOnly bool // The format has no zero bytes, so the input must not begin with one.
 	borrow   bool // A line is valid only until the next is read, which saves a copy.
 
 	hasDecoded bool // maxBytes includes maxDecodedBytes.
@@ -58,7 +55,9 @@ func atLine(number int, err error) error {
 // line returns the next line without its end, or io.EOF. An empty line is not nil.
 func (i *input) line() ([]byte, error) {
 	if i.number++; i.number == 1 {
-		i.detectEncoding()
+		if err := i.decode(); err != nil {
+			return nil, err
+		}
 		i.detectLineEnds()
 	}
 	for line := []byte{}; ; {
@@ -72,8 +71,8 @@ func (i *input) line() ([]byte, error) {
 		case i.isTooLong(line, len("\r\n")):
 			return nil, errTooLong
 		case err == nil:
-			if line[len(line)-1] == '\r' {
-				i.skip("\n")
+			if line[len(line)-1] == '\r' && string(i.peek(1)) == "\n" {
+				_, _ = i.in.Discard(1) // The byte is buffered.
 			}
 			return bytes.TrimSuffix(line[:len(line)-1], []byte("\r")), nil
 		case errors.Is(err, io.EOF) && len(line) > 0:
@@ -114,22 +113,13 @@ func (i *input) chunk() ([]byte, error) {
 	return ahead, bufio.ErrBufferFull
 }
 
-// detectEncoding decodes UTF-16, which PowerShell and spreadsheets write, and drops byte order marks.
-func (i *input) detectEncoding() {
-	if string(i.peek(1)) == "\n" { // For a second byte, a user would have to type another line.
-		return
+// decode must precede the first read. It waits for no second byte, which a user may not have typed yet.
+func (i *input) decode() error {
+	i.in = bufio.NewReaderSize(textfile.NewReader(i.in), buffered)
+	if i.textOnly && len(i.peek(1)) > 0 && bytes.IndexByte(i.peek(min(4, i.in.Buffered())), 0) >= 0 {
+		return textfile.ErrZeroByte
 	}
-	if start := string(i.peek(2)); len(start) == 2 {
-		little := start == "\xff\xfe" || i.textOnly && start[1] == 0
-		if little || start == "\xfe\xff" || i.textOnly && start[0] == 0 {
-			order := unicode.BigEndian
-			if little {
-				order = unicode.LittleEndian
-			}
-			i.in = bufio.NewReaderSize(unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(i.in), buffered)
-		}
-	}
-	i.skip(byteOrderMark)
+	return nil
 }
 
 // detectLineEnds sets splitCR if the input has only CR as line end. It waits for no more than the first LF.
@@ -150,11 +140,4 @@ func (i *input) detectLineEnds() {
 func (i *input) peek(n int) []byte {
 	ahead, _ := i.in.Peek(n) // The next read returns the same error.
 	return ahead
-}
-
-// skip drops prefix if it is next.
-func (i *input) skip(prefix string) {
-	if string(i.peek(1)) == prefix[:1] && string(i.peek(len(prefix))) == prefix {
-		_, _ = i.in.Discard(len(prefix)) // The bytes are buffered.
-	}
 }

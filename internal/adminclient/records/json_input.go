@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 var errUnclosed = errors.New("the JSON ends too early: a closing quote or bracket is missing")
@@ -38,7 +40,7 @@ func (j *jsonInput) next() (*kgo.Record, int, error) {
 			if record, err := parseFast(source); record != nil || err != nil {
 				return record, j.in.number, err
 			}
-			j.rest = bytes.TrimPrefix(source, []byte(byteOrderMark)) // Concatenated files have several.
+			j.rest = textfile.TrimMark(source) // Concatenated files have several.
 			continue
 		}
 		switch first, number := j.rest[0], j.in.number; {

@@ -224,7 +224,9 @@ func (w *Write) wholeFile(record kgo.Record, to *target) func() (*kgo.Record, er
 		if w.Encoders.Value != nil { // The input is text, and the topic's limit applies after encoding.
 			text := newInput(file, maxDecodedBytes)
 			text.textOnly = true
-			text.detectEncoding()
+			if err := text.decode(); err != nil {
+				return nil, err
+			}
 			file, limit = text.in, text.maxBytes
 		}
 		var err error

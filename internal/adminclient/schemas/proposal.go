@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Proposal is a schema that a user supplies.
@@ -28,7 +29,7 @@ type Proposal struct {
 
 // resolve returns the proposal as the API takes it, with a version number in each reference.
 func (p *Proposal) resolve(ctx context.Context, to *subject) (proposed sr.Schema, err error) {
-	proposed.Schema = strings.ReplaceAll(strings.TrimLeft(p.Text, "\ufeff"), "\r\n", "\n")
+	proposed.Schema = strings.ReplaceAll(textfile.TrimMark(p.Text), "\r\n", "\n")
 	switch {
 	case strings.TrimSpace(proposed.Schema) == "":
 		return proposed, ops.Misuse("the schema is empty")

@@ -82,7 +82,7 @@ func TestDecodeJoinsBlocks(t *testing.T) {
 func TestEncodeAcceptsOtherSpellings(t *testing.T) {
 	events := "[" + record("x.A", `a "int"`) + "," + record("x.B", `b "int"`) + "]"
 	for _, c := range [][3]string{
-		{`["null","string"]`, "\ufeff {\"string\": \"a\"}\r\n", "\x02\x02a"},
+		{`["null","string"]`, " {\"string\": \"a\"}\r\n", "\x02\x02a"},
 		{`["float","int","long"]`, `9007199254740993`, "\x04" + long(9007199254740993)},
 		{`["bytes","string"]`, `"é"`, "\x02\x04é"},
 		{events, `{"b":1}`, "\x02\x02"},

@@ -48,9 +48,9 @@ func (o object) distinct() object {
 	return result
 }
 
-// parseJSON parses one JSON value, which may have a byte order mark and comments.
+// parseJSON parses one JSON value, which may have comments.
 func parseJSON(text []byte, depthLimit int) (any, error) {
-	text = bytes.Clone(bytes.TrimPrefix(text, []byte("\ufeff")))
+	text = bytes.Clone(text)
 	if !utf8.Valid(text) {
 		return nil, errors.New("invalid JSON: the text is not valid UTF-8")
 	}

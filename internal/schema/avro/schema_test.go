@@ -53,7 +53,7 @@ func doubling(levels int, attributes string, leafFields ...string) string {
 }
 
 var textCases = []struct{ text, canonical, normalized string }{
-	{"\ufeff// [\r\n{ \"type\" /* \" */ : \"string\" }\r\n//", `"string"`, `"string"`},
+	{"// [\r\n{ \"type\" /* \" */ : \"string\" }\r\n//", `"string"`, `"string"`},
 	{
 		`{"z":"a//b/*","scale":1,"logicalType":"decimal","a":{"y":1e10,"x":0.50},"type":"bytes"}`,
 		`{"type":"bytes","z":"a//b/*","scale":1,"logicalType":"decimal","a":{"y":1.0E10,"x":0.5}}`,

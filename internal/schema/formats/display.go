@@ -8,12 +8,13 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 
 	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Pretty formats the text of a schema for people, with a final newline. It indents Avro and JSON schemas,
 // unless they are not plain JSON or the indentation would be many times larger than the text.
 func Pretty(schemaType schema.Type, text string) string {
-	text = strings.TrimSpace(strings.ReplaceAll(strings.TrimPrefix(text, byteOrderMark), "\r\n", "\n"))
+	text = strings.TrimSpace(strings.ReplaceAll(textfile.TrimMark(text), "\r\n", "\n"))
 	if schemaType == schema.Protobuf || !IndentationFits(text, 1<<20+8*int64(len(text))) {
 		return text + "\n"
 	}

@@ -11,9 +11,8 @@ import (
 	"github.com/chronik-go/chronik/internal/schema/avro"
 	"github.com/chronik-go/chronik/internal/schema/jsonschema"
 	"github.com/chronik-go/chronik/internal/schema/protobuf"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
-
-const byteOrderMark = "\ufeff"
 
 var parsers = map[schema.Type]func(schema.Source, schema.Limits) (schema.Schema, error){
 	schema.Avro:     avro.Parse,
@@ -59,7 +58,7 @@ func Parse(source schema.Source, limits schema.Limits) (schema.Schema, error) {
 
 // checkText checks the size and the encoding of text, and returns it without a byte order mark.
 func checkText(text string, maxBytes int) (string, error) {
-	text = strings.TrimPrefix(text, byteOrderMark)
+	text = textfile.TrimMark(text)
 	switch {
 	case len(text) > maxBytes:
 		return "", fmt.Errorf("%w: the schema has %d bytes, and at most %d are allowed",

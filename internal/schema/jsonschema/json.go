@@ -14,6 +14,7 @@ import (
 	library "github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Arithmetic is exact, so its cost grows with the digits and the exponent. Every float64 fits the limits.
@@ -25,7 +26,7 @@ const (
 
 // decodeJSON returns the one value in text, and the number of object members that the text spells out.
 func decodeJSON(text []byte, maxDepth int) (value any, members int, err error) {
-	text = trimBOM(text)
+	text = textfile.TrimMark(text)
 	if !utf8.Valid(text) {
 		return nil, 0, errors.New("invalid JSON: the text is not UTF-8")
 	}
@@ -107,7 +108,7 @@ func normalNumber(number string) string {
 
 func compact(text []byte) ([]byte, error) {
 	var out bytes.Buffer
-	err := json.Compact(&out, trimBOM(text))
+	err := json.Compact(&out, textfile.TrimMark(text))
 	return out.Bytes(), err
 }
 

@@ -1,7 +1,6 @@
 package jsonschema
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -95,8 +94,6 @@ func (p *parsed) Encode(json []byte, message string) ([]byte, error) {
 	}
 	return compact(json)
 }
-
-func trimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\uFEFF")) }
 
 // NormalJSON returns any JSON text with sorted keys and one spelling of each string and number. It returns ""
 // if the text is invalid or exceeds a limit.

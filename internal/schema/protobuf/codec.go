@@ -84,7 +84,7 @@ func (s *Schema) Encode(text []byte, name string) (_ []byte, err error) {
 	options := protojson.UnmarshalOptions{
 		Resolver: anyResolver{s.types}, AllowPartial: true, RecursionLimit: maxValueDepth,
 	}
-	if err := options.Unmarshal(bytes.TrimPrefix(text, []byte("\uFEFF")), value); err != nil {
+	if err := options.Unmarshal(text, value); err != nil {
 		return nil, fmt.Errorf("the JSON is not a value of %s: %w", message.FullName(), err)
 	}
 	if err := (&valueChecker{types: s.types, convertOpaque: unwrapBytes}).message(value, 0); err != nil {

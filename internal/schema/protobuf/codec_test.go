@@ -46,7 +46,7 @@ func TestJSONRoundTrip(t *testing.T) {
 	} {
 		s := mustParse(t, example(t, name))
 		for _, value := range values {
-			wantText(t, mustDecode(t, s, mustEncode(t, s, "\uFEFF"+value+"\r\n", "")), value)
+			wantText(t, mustDecode(t, s, mustEncode(t, s, value+"\r\n", "")), value)
 		}
 	}
 	s := mustParse(t, example(t, "proto3"))

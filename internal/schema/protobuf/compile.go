@@ -60,7 +60,6 @@ func (c *compiler) rootPath() string {
 
 func (c *compiler) parse(path, text string, limits schema.Limits) (_ parser.Result, err error) {
 	toleratesFlaws := c.repair != nil && limits.Lenient
-	text = strings.TrimPrefix(text, "\uFEFF")
 	if strings.TrimSpace(text) == "" {
 		return nil, errors.New("the schema is empty")
 	}

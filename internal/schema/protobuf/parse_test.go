@@ -98,7 +98,7 @@ func TestEverySpellingOfAFileAgrees(t *testing.T) {
 			checkForms(t, s)
 			for _, variant := range []string{
 				text,
-				"\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n"),
+				strings.ReplaceAll(text, "\n", "\r\n"),
 				strings.ReplaceAll(text, "\n", "\t"),
 				strings.ReplaceAll(text, "\n", " // it's {{{{ /*\n /*/ \" // \n */"),
 			} {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Latest stands for the newest version of a subject.
@@ -142,7 +143,7 @@ func (e *Encoder) Warning() string {
 
 // Encode returns the header and the payload for one JSON value. An error names the field that does not fit.
 func (e *Encoder) Encode(json []byte) ([]byte, error) {
-	payload, err := e.parsed.Encode(json, e.message)
+	payload, err := e.parsed.Encode(textfile.TrimMark(json), e.message)
 	if err != nil {
 		return nil, err
 	}

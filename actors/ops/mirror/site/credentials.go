@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // credential is a table of the file mirror.credentials_file. No error quotes its secrets.
@@ -45,19 +47,20 @@ const (
 	bearerMechanism = "OAUTHBEARER"
 )
 
-var byteOrderMark = []byte("\ufeff")
-
 // loadCredential reads one table of a file. Each connection does so, and thus gets the current content.
 func loadCredential(file, name string) (*credential, error) {
 	if file == "" {
 		return nil, fmt.Errorf("the credentials %q need the setting mirror.credentials_file", name)
 	}
 	text, err := os.ReadFile(file)
+	if err == nil {
+		text, err = textfile.DecodeUTF8(text)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("mirror.credentials_file: %w", err)
 	}
 	var all map[string]*credential
-	decoder := toml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, byteOrderMark))).DisallowUnknownFields()
+	decoder := toml.NewDecoder(bytes.NewReader(text)).DisallowUnknownFields()
 	if err := decoder.Decode(&all); err != nil {
 		return nil, fmt.Errorf("%s: %s", file, describeTOMLError(err))
 	}
@@ -97,10 +100,13 @@ func (c *credential) complete(folder string) error {
 	c.Mechanism = strings.ToUpper(strings.TrimSpace(c.Mechanism))
 	if c.PasswordFile != "" {
 		text, err := os.ReadFile(c.PasswordFile)
+		if err == nil {
+			text, err = textfile.Decode(text)
+		}
 		if err != nil {
 			return fmt.Errorf("password_file: %w", err)
 		}
-		line, _, _ := bytes.Cut(bytes.TrimPrefix(text, byteOrderMark), []byte("\n"))
+		line, _, _ := bytes.Cut(text, []byte("\n"))
 		c.Password = string(bytes.TrimSuffix(line, []byte("\r")))
 	}
 	mechanisms := []string{plainMechanism, scram256, scram512, bearerMechanism}

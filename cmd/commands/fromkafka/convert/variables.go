@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 const (
@@ -161,5 +162,11 @@ func (e *environment) read(path string) (string, error) {
 	if len(text) > maxFileBytes {
 		return "", fmt.Errorf("%s has more than %d bytes", path, maxFileBytes)
 	}
-	return strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff")), err
+	if err != nil {
+		return "", err
+	}
+	if text, err = textfile.Decode(text); err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return strings.TrimSpace(string(text)), nil
 }

@@ -2,7 +2,6 @@ package properties
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -11,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	java "github.com/magiconair/properties"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // File holds properties by their lower-case names, and tracks which of them were used.
@@ -28,10 +29,8 @@ var (
 
 // Parse reads text in UTF-8 or ISO 8859-1. As in Kafka, values are trimmed and the last one of a name counts.
 func Parse(text []byte) (*File, error) {
-	clean := strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "").Replace(string(text))
-	if strings.Contains(clean, "\x00") {
-		return nil, errors.New("is not a text file")
-	}
+	// A file that was put together from several has marks within it.
+	clean := strings.NewReplacer("\r\n", "\n", "\r", "\n", textfile.Mark, "").Replace(string(text))
 	clean = literalLine.ReplaceAllStringFunc(clean, strings.NewReplacer(`\`, `\\`).Replace)
 	loader := java.Loader{Encoding: java.UTF8, DisableExpansion: true}
 	if !utf8.ValidString(clean) {

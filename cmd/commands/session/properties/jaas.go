@@ -39,7 +39,7 @@ func ParseLoginModule(text string) (LoginModule, error) {
 
 // ParseJAASFile returns the login modules of each section of a JAAS file, by its name in lower case.
 func ParseJAASFile(text string) (map[string][]LoginModule, error) {
-	text = jaasComment.ReplaceAllStringFunc(strings.TrimPrefix(text, "\ufeff"), func(match string) string {
+	text = jaasComment.ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '/' {
 			return " "
 		}
