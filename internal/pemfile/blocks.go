@@ -2,11 +2,12 @@ package pemfile
 
 import (
 	"bytes"
-	"encoding/base64"
+	"encoding/pem"
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // block is the part of a file from a BEGIN line to its END line (RFC 7468).
@@ -19,32 +20,32 @@ type block struct {
 
 func (b block) damaged() bool { return b.der == nil && !b.encrypted }
 
+const begin = "-----BEGIN "
+
 var (
-	boundary = regexp.MustCompile(`-----(?i:(BEGIN|END)\s+([A-Z0-9 #.]{1,40})-----|BEGIN )`)
+	boundary = regexp.MustCompile(`-----(?i:BEGIN|END) [\w #.]{1,40}-----`)
 	// Escaped line ends remain when a block is copied out of JSON or out of an environment variable.
 	escapedLineEnds = strings.NewReplacer(`\n`, "", `\r`, "")
 )
 
 // blocks returns the blocks of the file, including the damaged ones. There is at least one, or an error.
 func (f File) blocks() ([]block, error) {
-	text := normalize(f.Text)
-	marks := boundary.FindAllStringSubmatchIndex(text, -1)
-	var found []block
-	for i, mark := range marks {
-		word, label := boundaryAt(text, mark)
-		if word == "END" {
-			continue
-		}
-		one := block{label: label}
-		if i+1 < len(marks) {
-			if word, closes := boundaryAt(text, marks[i+1]); word == "END" && closes == label {
-				one = decode(label, text[mark[1]:marks[i+1][0]])
-			}
-		}
-		found = append(found, one)
+	text, err := textfile.Decode(f.Text)
+	parts := strings.Split(normalize(string(text)), begin)[1:]
+	if len(parts) == 0 {
+		return nil, fmt.Errorf("%s is not a PEM file: %s", f.Path, guess(f.Text, err))
 	}
-	if len(found) == 0 {
-		return nil, fmt.Errorf("%s is not a PEM file: %s", f.Path, guess(f.Text))
+	found := make([]block, len(parts))
+	for i, part := range parts { // Given more than one block, pem.Decode would silently skip a damaged one.
+		switch one, _ := pem.Decode([]byte(begin + part)); {
+		case strings.Contains(part, "DEK-Info:"): // On one line, this header is not told from the content.
+			found[i] = block{label: "PRIVATE KEY", encrypted: true}
+		case one == nil:
+		case one.Type == "ENCRYPTED PRIVATE KEY":
+			found[i] = block{label: one.Type, encrypted: true, cipher: one.Bytes}
+		default:
+			found[i] = block{label: one.Type, der: one.Bytes}
+		}
 	}
 	return found, nil
 }
@@ -70,57 +71,24 @@ func (f File) damageError(index int) error {
 	return fmt.Errorf("%s is damaged or incomplete: its PEM block %d cannot be read", f.Path, index+1)
 }
 
-// normalize returns the text without comment lines and without the bytes that PEM never has. Dropping those
-// bytes removes byte order marks and decodes UTF-16, also where files of several encodings were concatenated.
-func normalize(text []byte) string {
-	ascii := make([]byte, 0, len(text))
-	for _, c := range text {
-		switch {
-		case c == '\r':
-			ascii = append(ascii, '\n')
-		case c != 0 && c <= unicode.MaxASCII:
-			ascii = append(ascii, c)
-		}
-	}
+// normalize returns the text as pem.Decode needs it: without comments, indentation and empty lines, and with
+// each BEGIN and END in upper case on a line of its own.
+func normalize(text string) string {
 	var kept strings.Builder
-	for line := range bytes.Lines(ascii) {
-		if !bytes.HasPrefix(bytes.TrimSpace(line), []byte("#")) {
-			kept.Write(line)
+	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\r' || r == '\n' }) {
+		line = strings.TrimSpace(textfile.TrimMark(line)) // Concatenated files have several marks.
+		if line != "" && line[0] != '#' {
+			kept.WriteString(escapedLineEnds.Replace(line) + "\n")
 		}
 	}
-	return kept.String()
-}
-
-// boundaryAt returns the parts of a match of boundary. The label of a line that is cut off is empty.
-func boundaryAt(text string, mark []int) (word, label string) {
-	if mark[2] < 0 {
-		return "BEGIN", ""
-	}
-	return strings.ToUpper(text[mark[2]:mark[3]]), strings.ToUpper(strings.TrimSpace(text[mark[4]:mark[5]]))
-}
-
-func decode(label, body string) block {
-	if strings.Contains(body, "DEK-Info:") {
-		return block{label: label, encrypted: true}
-	}
-	var encoded strings.Builder
-	for line := range strings.Lines(body) {
-		if !strings.Contains(line, ":") { // A line with a colon is a header (RFC 1421).
-			encoded.WriteString(strings.Join(strings.Fields(escapedLineEnds.Replace(line)), ""))
-		}
-	}
-	der, err := base64.StdEncoding.DecodeString(encoded.String())
-	if err != nil {
-		der = nil
-	}
-	if label == "ENCRYPTED PRIVATE KEY" {
-		return block{label: label, encrypted: true, cipher: der}
-	}
-	return block{label: label, der: der}
+	text = boundary.ReplaceAllStringFunc(kept.String(), func(line string) string {
+		return "\n" + strings.ToUpper(line) + "\n"
+	})
+	return strings.ReplaceAll(text, "\n\n", "\n")
 }
 
 // guess says what a file without PEM blocks seems to be. Users of Kafka have keystores.
-func guess(text []byte) string {
+func guess(text []byte, notText error) string {
 	switch {
 	case len(bytes.TrimSpace(text)) == 0:
 		return "it is empty"
@@ -131,6 +99,8 @@ func guess(text []byte) string {
 		return "it is a keystore (PKCS #12); turn it into PEM with openssl pkcs12 -nodes"
 	case text[0] == 0x30:
 		return "it is binary (DER); turn it into PEM with openssl x509 -inform der, or pkey -inform der for a key"
+	case notText != nil:
+		return notText.Error()
 	}
 	return "there is no line like -----BEGIN CERTIFICATE----- in it"
 }

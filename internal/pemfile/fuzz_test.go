@@ -72,7 +72,7 @@ func FuzzSavedOnWindows(f *testing.F) {
 	f.Add([]byte("-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nAAAA\n" +
 		"-----END RSA PRIVATE KEY-----\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if bytes.ContainsAny(text, "\r\ufeff") {
+		if bytes.ContainsAny(text, "\r\ufeff") || len(text) > 0 && text[0] >= 0xfe {
 			return // it was saved there
 		}
 		saved := append([]byte("\ufeff"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))...)

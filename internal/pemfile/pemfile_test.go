@@ -53,6 +53,16 @@ func TestEveryFormOfAFileMeansTheSame(t *testing.T) {
 	}
 }
 
+func TestUTF16WithoutAMarkIsRefusedWithItsCause(t *testing.T) {
+	good := authority.New(t, "Root").PEM()
+	wide := []byte(strings.ReplaceAll(string(good), "", "\x00")[1:])
+	for _, saved := range []pemfile.File{file(wide), file(good, []byte("\xff\xfe"), wide)} {
+		if _, err := saved.Bundle(pemfile.Servers); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {
+			t.Errorf("%.20q: got %v", saved.Text, err)
+		}
+	}
+}
+
 func TestTheChainHasValidSuccessorsInAnyOrder(t *testing.T) {
 	root, now := authority.New(t, "Root"), time.Now()
 	between := root.Below("Between")
