@@ -29,6 +29,7 @@ type CSV struct {
 type csvInput struct {
 	*CSV
 	rows     csvRows
+	json     decoder // It reads the cells with record headers.
 	encoders Encoders
 	note     func(format string, values ...any)
 
@@ -187,12 +188,14 @@ func (c *csvInput) record(row []string) (*kgo.Record, error) {
 		one.Key = text{given: true, bytes: []byte(key)}
 	}
 	if partition := c.cell(row, "partition"); hasText(partition) {
-		if err := one.Partition.UnmarshalJSON([]byte(partition)); err != nil {
+		if err := one.Partition.parse([]byte(partition)); err != nil {
 			return nil, err
 		}
 	}
-	if cell := c.cell(row, "headers"); hasText(cell) && json.Unmarshal([]byte(cell), &one.Headers) != nil {
-		return nil, errHeaders
+	if cell := c.cell(row, "headers"); hasText(cell) {
+		if c.json.decode([]byte(cell), func() { one.Headers = c.json.headers() }) != nil {
+			return nil, errHeaders
+		}
 	}
 	for word := range strings.FieldsSeq(strings.ToLower(c.cell(row, "encoding"))) {
 		if err := one.decodeCell(word); err != nil {

@@ -114,6 +114,19 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 		{asJSON, `{"value":1,"time":5}`, `line 1: "5" is no point in time: its unit is unclear`},
 		{asJSON, `{"payload":null,"payload_error":"x"}`, `line 1: a record has no field "payload_error"`},
 		{asJSON, `{"value":[` + strings.Repeat("1,\n", 5000), "line 1: it is larger"},
+		{asJSON, `{"value":"a` + "\n" + `{"value":"b"}`, "line 1: the JSON ends too early"},
+		{asJSON, "[\n{\"value\":1},\n\n{\"value\":\n01}]", "line 4: it is not valid JSON"},
+		{asJSON, "[{\"value\":1},\n2]", `line 2: "2]" is not a JSON object`},
+		{asJSON, "{\"value\":1}\nhello", `line 2: "hello" is not a JSON object`},
+		{asJSON, `{"value":"\ud83dx"}`, `line 1: a \u escape is half a surrogate pair`},
+		{asJSON, `{"value":"C:\dir"}`, "line 1: it is not valid JSON"},
+		{asJSON, `{"value_base64":null}`, "line 1: null is not base64"},
+		{asJSON, "{\"value\":\"gr\xf6\"}", "line 1: it is no UTF-8"},
+		{asJSON, "[" + strings.Repeat(`{"value":1},`, 1000), "line 1: it is larger than the topic allows (max.message.bytes); if"},
+		{asJSON, "{\x00}\x00", "line 1: it has zero bytes"},
+		{asCSV, "\x00a\x00\n", "line 1: it has zero bytes"},
+		{Write{}, "\xff\xfea\x00\n\x00\x3d\xd8b\x00", "line 2: it begins like UTF-16"},
+		{asCSV, "value,headers\nx,[] x\n", "line 2: headers must be"},
 		{asCSV, "a,b\n\"1\n\",2\n\n3\n", "line 5: the row has 1 cell"},
 		{asCSV, "a,b\n1,2,3\n", "line 2: cell 3"},
 		{asCSV, "a,A\n", "line 1: the header has the column"},
@@ -126,6 +139,20 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 	} {
 		if _, err := parseAll(c.write, c.input); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%.80q: got %v, want %q", c.input, err, c.want)
+		}
+	}
+}
+
+// Records share blocks of memory, and the limit of their size is for each of them.
+func TestManyRecordsKeepTheirValues(t *testing.T) {
+	var objects, want []string
+	for i := range 3000 {
+		objects = append(objects, fmt.Sprintf("{\"key\":\"\\t%d\",\n\"value\":{\"a\": %[1]d}}", i))
+		want = append(want, fmt.Sprintf("\t%d={\"a\":%[1]d}", i))
+	}
+	for _, input := range []string{strings.Join(objects, "\n"), "[" + strings.Join(objects, ",") + "]"} {
+		if all, err := parseAll(asJSON, input); err != nil || summarize(all) != strings.Join(want, "|") {
+			t.Errorf("%.40q: got %d records, %v", input, len(all), err)
 		}
 	}
 }

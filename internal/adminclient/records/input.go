@@ -113,10 +113,10 @@ func (i *input) chunk() ([]byte, error) {
 	return ahead, bufio.ErrBufferFull
 }
 
-// decode must precede the first read. It waits for no second byte, which a user may not have typed yet.
+// decode must precede the first read. After an empty line it does not wait for a user to type another.
 func (i *input) decode() error {
 	i.in = bufio.NewReaderSize(textfile.NewReader(i.in), buffered)
-	if i.textOnly && len(i.peek(1)) > 0 && bytes.IndexByte(i.peek(min(4, i.in.Buffered())), 0) >= 0 {
+	if i.textOnly && string(i.peek(1)) != "\n" && bytes.IndexByte(i.peek(2), 0) >= 0 {
 		return textfile.ErrZeroByte
 	}
 	return nil

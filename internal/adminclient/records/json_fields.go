@@ -2,7 +2,6 @@ package records
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -21,34 +20,8 @@ type text struct {
 	bytes []byte // It is nil for null.
 }
 
-func (t *text) UnmarshalJSON(source []byte) (err error) {
-	*t = text{given: true}
-	switch {
-	case string(source) == "null":
-	case source[0] != '"':
-		var compact bytes.Buffer
-		err = json.Compact(&compact, source)
-		t.bytes = compact.Bytes()
-	case bytes.IndexByte(source, '\\') < 0:
-		t.bytes = bytes.Clone(source[1 : len(source)-1])
-	default:
-		var plain string
-		err = json.Unmarshal(source, &plain)
-		t.bytes = []byte(plain)
-	}
-	return err
-}
-
 // encoded is bytes in base64.
 type encoded struct{ text }
-
-func (e *encoded) UnmarshalJSON(source []byte) error {
-	e.given = true
-	if json.Unmarshal(source, &e.bytes) != nil || e.bytes == nil {
-		return fmt.Errorf("%.40s is not base64", source)
-	}
-	return nil
-}
 
 func oneOf(name string, plain text, base64 encoded) ([]byte, error) {
 	if plain.given && base64.given {
@@ -66,8 +39,9 @@ type integer struct {
 	value int64
 }
 
-func (n *integer) UnmarshalJSON(source []byte) (err error) {
-	if n.given = string(source) != "null"; n.given {
+func (n *integer) parse(source []byte) (err error) {
+	n.given = string(source) != "null"
+	if n.value, err = strconv.ParseInt(string(source), 10, 64); err != nil && n.given {
 		if n.value, err = ops.ParseNumber(strings.Trim(string(source), `"`)); err != nil {
 			return fmt.Errorf("partition or offset: %v", err)
 		}
@@ -95,71 +69,11 @@ func parseRecordTime(text []byte, exported bool) (when time.Time, err error) {
 }
 
 type header struct {
-	Key         text    `json:"key"`
-	KeyBase64   encoded `json:"key_base64"`
-	Value       text    `json:"value"`
-	ValueBase64 encoded `json:"value_base64"`
+	Key, Value             text
+	KeyBase64, ValueBase64 encoded
 }
 
-// headers accepts a list of objects with key and value, kcat's list of alternating names and values, and an
-// object that maps each name to a value or to a list of values.
 type headers []header
-
-var errHeaders = errors.New(`headers must be [{"key":"a","value":"b"}], ["a","b"] or {"a":"b"}`)
-
-func (h *headers) UnmarshalJSON(source []byte) error {
-	*h = nil
-	decoder := json.NewDecoder(bytes.NewReader(source))
-	decoder.DisallowUnknownFields()
-	if source[0] == '{' {
-		return h.fromObject(decoder)
-	}
-	if bytes.HasPrefix(bytes.TrimSpace(source[1:]), []byte("{")) {
-		if decoder.Decode((*[]header)(h)) != nil {
-			return fmt.Errorf("%w, with valid base64 under key_base64 and value_base64", errHeaders)
-		}
-		return nil
-	}
-	var flat []text
-	if decoder.Decode(&flat) != nil || len(flat)%2 != 0 || len(flat) > 0 && startsNestedList(source) {
-		return errHeaders
-	}
-	for i := 0; i < len(flat); i += 2 {
-		*h = append(*h, header{Key: flat[i], Value: flat[i+1]})
-	}
-	return nil
-}
-
-func startsNestedList(list []byte) bool { return bytes.TrimSpace(list[1:])[0] == '[' }
-
-// fromObject reads token by token, because a map would lose the order and repeated names.
-func (h *headers) fromObject(decoder *json.Decoder) error {
-	if _, err := decoder.Token(); err != nil {
-		return errHeaders
-	}
-	for nameBytes := 0; decoder.More(); {
-		var source json.RawMessage
-		name, err := decoder.Token()
-		if err != nil || decoder.Decode(&source) != nil {
-			return errHeaders
-		}
-		if source[0] != '[' {
-			source = fmt.Appendf(nil, "[%s]", source)
-		}
-		var values []text
-		if json.Unmarshal(source, &values) != nil {
-			return errHeaders
-		}
-		key := text{given: true, bytes: []byte(fmt.Sprint(name))}
-		if nameBytes += len(key.bytes) * len(values); nameBytes > maxRecordBytes { // Each value repeats the name.
-			return errTooLong
-		}
-		for _, value := range values {
-			*h = append(*h, header{Key: key, Value: value})
-		}
-	}
-	return nil
-}
 
 // addTo appends the headers to a record.
 func (h headers) addTo(record *kgo.Record) error {

@@ -12,15 +12,26 @@ import (
 	"github.com/chronik-go/chronik/internal/textfile"
 )
 
-var errUnclosed = errors.New("the JSON ends too early: a closing quote or bracket is missing")
+var (
+	errUnclosed = errors.New("the JSON ends too early: a closing quote or bracket is missing")
+	errTrailing = errors.New("there is more behind the record: each needs a line of its own")
+)
 
 // jsonInput finds the JSON objects of an input: one on each line, indented over several lines as rpk and jq
-// print them, or in an array. A json.Decoder on the whole input would know no line numbers and no size limit.
+// print them, or in an array. A decoder on the whole input would know no line numbers and no size limit.
 type jsonInput struct {
-	in      *input
-	parser  *lines
-	rest    []byte // The unread part of the current line.
-	inArray bool
+	in       *input
+	encoders Encoders
+	decoder  decoder
+	borrow   bool   // A record is valid only until the next is read.
+	rest     []byte // The unread part of the current line.
+	inArray  bool
+}
+
+func newJSONInput(in *input, encoders Encoders) *jsonInput {
+	j := &jsonInput{in: in, encoders: encoders, borrow: in.borrow}
+	in.borrow = true // The decoder copies what it keeps.
+	return j
 }
 
 // next returns the next record and the number of its first line.
@@ -36,9 +47,6 @@ func (j *jsonInput) next() (*kgo.Record, int, error) {
 			}
 			if err != nil {
 				return nil, j.in.number, err
-			}
-			if record, err := parseFast(source); record != nil || err != nil {
-				return record, j.in.number, err
 			}
 			j.rest = textfile.TrimMark(source) // Concatenated files have several.
 			continue
@@ -58,6 +66,12 @@ func (j *jsonInput) next() (*kgo.Record, int, error) {
 
 // record parses the object with which j.rest begins, and reads further lines until it is closed.
 func (j *jsonInput) record() (*kgo.Record, error) {
+	if !j.inArray { // Most objects have a line of their own, and need no search for their end.
+		if record, err := j.parse(j.rest); !errors.Is(err, errUnclosed) {
+			j.rest = nil
+			return record, err
+		}
+	}
 	var object []byte
 	for depth := 0; ; {
 		end, err := scanBraces(j.rest, &depth)
@@ -87,7 +101,21 @@ func (j *jsonInput) record() (*kgo.Record, error) {
 	if len(j.rest) > 0 && !j.inArray {
 		return nil, errTrailing
 	}
-	return j.parser.parse(object)
+	return j.parse(object)
+}
+
+func (j *jsonInput) parse(object []byte) (*kgo.Record, error) {
+	if j.borrow {
+		j.decoder.block = j.decoder.block[:0]
+	}
+	var one toolLine
+	if err := j.decoder.decode(object, func() { j.decoder.line(&one) }); err != nil {
+		return nil, err
+	}
+	if err := j.encoders.preferDecoded(&one.line, one.KeyDecoded, one.ValueDecoded); err != nil {
+		return nil, err
+	}
+	return one.record()
 }
 
 // scanBraces adds the braces of a line to depth. It returns the index after the brace that brings depth to

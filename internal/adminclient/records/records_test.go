@@ -4,17 +4,20 @@ package records
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
+
+func jsonOf(text []byte) *jsonInput {
+	return newJSONInput(newInput(bytes.NewReader(text), len(text)), Encoders{})
+}
 
 // FuzzJSON: whatever bytes a record has, its line of JSON means the same record.
 func FuzzJSON(f *testing.F) {
@@ -30,7 +33,7 @@ func FuzzJSON(f *testing.F) {
 			want.Key, want.Value, want.Headers[0].Value = nil, nil, nil
 		}
 		text := AppendLine(nil, want)
-		got, err := newLines().parse(bytes.TrimSuffix(text, []byte("\n")))
+		got, _, err := jsonOf(text).next()
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
@@ -46,19 +49,11 @@ func FuzzJSON(f *testing.F) {
 
 // One decoder reads line after line, and a broken one is noticed where it is.
 func TestLinesAreReadOneByOne(t *testing.T) {
-	lines := newLines()
-	for _, text := range []string{`{"value":"a"}`, ` {"value":"\u0062"} `, `{"key":null,"value":"c","time":0}`} {
-		if record, err := lines.parse([]byte(text)); err != nil || len(record.Value) != 1 {
-			t.Errorf("%s: got %+v and error %v", text, record, err)
-		}
-	}
+	good := []string{`{"value":"a"}`, ` {"value":"\u0062"} `, `{"key":null,"value":"c","time":0}`}
 	for _, text := range []string{`{"value":"a"} x`, `{"value":"a"}{"value":"b"}`, `{"value":`, `"a"`} {
-		lines := newLines()
-		if _, err := lines.parse([]byte(`{"value":"a"}`)); err != nil {
-			t.Fatal(err)
-		}
-		if record, err := lines.parse([]byte(text)); err == nil {
-			t.Errorf("%s: got %+v, want an error", text, record)
+		all, err := parseAll(asJSON, strings.Join(append(good, text), "\n"))
+		if summarize(all) != "~=a|~=b|~=c @0" || err == nil || !strings.HasPrefix(err.Error(), "line 4: ") {
+			t.Errorf("%s: got %s, %v, want three records and an error in line 4", text, summarize(all), err)
 		}
 	}
 }
@@ -71,8 +66,12 @@ func BenchmarkParse(b *testing.B) {
 	})
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
+	lines := bytes.Repeat(text, 10_000)
+	in := jsonOf(lines)
 	for b.Loop() {
-		if record, err := parseFast(text); record == nil {
+		if _, _, err := in.next(); errors.Is(err, io.EOF) {
+			in = jsonOf(lines)
+		} else if err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -87,25 +86,29 @@ func FuzzParseLine(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if record, err := newLines().parse(text); (record == nil) == (err == nil) {
+		if record, _, err := jsonOf(text).next(); (record == nil) == (err == nil) {
 			t.Errorf("%q: got %v and %v, want one of them", text, record, err)
 		}
 	})
 }
 
-func TestCommonLinesTakeTheFastPath(t *testing.T) {
+func TestLinesOfOtherPrograms(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"value": "\u00f6\ud83d\ude00"}`:                      "~=ö😀",
 		`{"key": 7, "value": {"a": 1}, "time": 1798108200123}`: `7={"a":1} @1798108200123`,
+		`{"Key":"a","\u006bey":"b","VALUE":["\ud83d", "<"]}`:   `b=["\ud83d","<"]`,
+		`{"value":"\ufffd\\ud83d\ud83d\ude00"}`:                "~=\ufffd\\ud83d😀",
+		`{"value":"","headers":[{"Value":"b","Key":"a"}]}`:     `~= a:b`,
+		"\ufeff\ufeff" + `{"value_base64":"","headers":null}`:  `~=`,
 	} {
-		if record, err := parseFast([]byte(text)); record == nil || summarize([]*kgo.Record{record}) != want {
+		if record, _, err := jsonOf([]byte(text)).next(); record == nil || summarize([]*kgo.Record{record}) != want {
 			t.Errorf("%s: got %+v, %v, want %s", text, record, err, want)
 		}
 	}
 }
 
-// FuzzFastParser: what is read quickly means what the decoder finds in it.
-func FuzzFastParser(f *testing.F) {
+// FuzzAgainstEncodingJSON: a line that is accepted is valid JSON, and has the value that encoding/json finds.
+func FuzzAgainstEncodingJSON(f *testing.F) {
 	for _, text := range []string{
 		`{"topic":"a","partition":1,"offset":7,"time":"2026-12-24T10:00:00.001Z","key":"k","value":"v","headers":[]}`,
 		`{"value":"{\"a\":\"b\\n\"}", "headers": [{"key":"a","value":null},{"key_base64":"/w==","value_base64":""}]}`,
@@ -118,17 +121,17 @@ func FuzzFastParser(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		text = bytes.TrimSpace(text)
-		var fast line
-		if !utf8.Valid(text) || !new(fastParser).parse(bytes.Clone(text), &fast) {
+		got, _, err := jsonOf(text).next()
+		if err != nil || text[0] != '{' || bytes.ContainsAny(text, "\r\n") {
 			return
 		}
-		got, err := fast.record()
-		want, wantErr := newLines().parse(text)
-		if got != nil && want != nil && !bytes.Contains(fast.Time.bytes, []byte(":")) {
-			got.Timestamp = want.Timestamp // It may be relative to the present.
+		var want struct{ Value any }
+		if !json.Valid(text) {
+			t.Fatalf("%s is accepted", text)
 		}
-		if !reflect.DeepEqual(got, want) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
-			t.Errorf("%s: got %+v, %v, want %+v, %v", text, got, err, want, wantErr)
+		_ = json.Unmarshal(text, &want) // A number may be too large for a float.
+		if value, isString := want.Value.(string); isString && value != string(got.Value) {
+			t.Errorf("%s: got %q, want %q", text, got.Value, value)
 		}
 	})
 }

@@ -109,9 +109,7 @@ func (w *Write) records(to *target, note func(string, ...any), borrow bool) func
 		rows := csvRows{in: in, separator: w.CSV.Separator}
 		parse = (&csvInput{CSV: w.CSV, rows: rows, note: note, encoders: w.Encoders}).next
 	case w.JSON:
-		objects := newLines()
-		objects.encoders = w.Encoders
-		parse = (&jsonInput{in: in, parser: objects}).next
+		parse = newJSONInput(in, w.Encoders).next
 	default:
 		in.maxBytes = to.maxMessageBytes
 		parse = w.textParser(in, note)
