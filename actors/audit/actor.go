@@ -70,7 +70,7 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	a.limits = newLimits(c.Now())
+	a.limits = newLimits()
 	a.topicWriter = newTopicWriter(a.options.Topic, a.options.Node)
 	a.checkLost(c)
 }

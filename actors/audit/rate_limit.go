@@ -4,19 +4,25 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
-// rate is the capacity and the refill rate of a token bucket, in events.
-type rate struct{ burst, perMinute float64 }
+// allowance is the capacity and the refill rate of a token bucket, in events.
+type allowance struct{ burst, perMinute int }
+
+func (a allowance) newLimiter() *rate.Limiter {
+	return rate.NewLimiter(rate.Limit(a.perMinute)/60, a.burst)
+}
 
 // These are the rate limits for each host and for all hosts together. Events above them are only counted.
 // With lines of up to about 400 bytes, an attacker can grow the log by 200 MB a day.
 var (
-	hostRates = [kinds]rate{
+	hostRates = [kinds]allowance{
 		LoggedIn: {100, 60}, LoginFailed: {20, 6}, Refused: {20, 6}, Changed: {500, 60},
 		Disconnected: {20, 6},
 	}
-	totalRates = [kinds]rate{
+	totalRates = [kinds]allowance{
 		LoggedIn: {500, 120}, LoginFailed: {100, 30}, Refused: {100, 30}, Changed: {2000, 120},
 		Disconnected: {100, 30},
 	}
@@ -27,14 +33,8 @@ const maxHosts = 4096
 
 // bucket is a token bucket. Recording an event takes one token.
 type bucket struct {
-	tokens float64
-	filled time.Time
-	left   uint64 // events left out since the last report
-}
-
-func (b *bucket) fill(r rate, now time.Time) {
-	b.tokens = min(r.burst, b.tokens+r.perMinute*now.Sub(b.filled).Minutes())
-	b.filled = now
+	*rate.Limiter
+	left uint64 // events left out since the last report
 }
 
 // source is where events come from.
@@ -45,34 +45,30 @@ type source struct {
 
 // limits decides which events are recorded.
 type limits struct {
-	all   [kinds]bucket
+	all   [kinds]*rate.Limiter
 	hosts map[source]*bucket
 }
 
-func newLimits(now time.Time) *limits {
+func newLimits() *limits {
 	l := &limits{hosts: make(map[source]*bucket)}
 	for kind := range l.all {
-		l.all[kind] = bucket{tokens: totalRates[kind].burst, filled: now}
+		l.all[kind] = totalRates[kind].newLimiter()
 	}
 	return l
 }
 
 // allow reports whether an event is recorded, and counts it if not.
 func (l *limits) allow(kind Kind, host string, now time.Time) bool {
-	one, all := l.of(source{kind, host}, now), &l.all[kind]
-	one.fill(hostRates[kind], now)
-	all.fill(totalRates[kind], now)
-	if one.tokens < 1 || all.tokens < 1 {
+	one := l.of(source{kind, host})
+	if one.TokensAt(now) < 1 || !l.all[kind].AllowN(now, 1) { // An event takes a token of both, or of neither.
 		one.left++
 		return false
 	}
-	one.tokens--
-	all.tokens--
-	return true
+	return one.AllowN(now, 1)
 }
 
 // of returns the token bucket of a source, or the shared bucket if maxHosts is reached.
-func (l *limits) of(from source, now time.Time) *bucket {
+func (l *limits) of(from source) *bucket {
 	if known := l.hosts[from]; known != nil {
 		return known
 	}
@@ -82,7 +78,7 @@ func (l *limits) of(from source, now time.Time) *bucket {
 			return known
 		}
 	}
-	one := &bucket{tokens: hostRates[from.kind].burst, filled: now}
+	one := &bucket{Limiter: hostRates[from.kind].newLimiter()}
 	l.hosts[from] = one
 	return one
 }
@@ -105,7 +101,7 @@ func (l *limits) report(now time.Time) []omission {
 			all[from.kind] = append(all[from.kind], omission{from, one.left})
 			one.left = 0
 		}
-		if one.fill(hostRates[from.kind], now); one.tokens >= hostRates[from.kind].burst {
+		if one.TokensAt(now) >= float64(one.Burst()) {
 			delete(l.hosts, from)
 		}
 	}

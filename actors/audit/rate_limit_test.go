@@ -10,7 +10,7 @@ var start = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 // TestAMillionFailedLoginsLeaveAFewLines, and events of others and of other kinds are recorded all the same.
 func TestAMillionFailedLoginsLeaveAFewLines(t *testing.T) {
-	l, now, lines := newLimits(start), start, 0
+	l, now, lines := newLimits(), start, 0
 	const each, minutes = 100_000, 10
 	for range minutes {
 		for range each {
@@ -37,14 +37,14 @@ func TestAMillionFailedLoginsLeaveAFewLines(t *testing.T) {
 
 // TestAMillionHostsLeaveAFewLines and take bounded memory.
 func TestAMillionHostsLeaveAFewLines(t *testing.T) {
-	l, lines := newLimits(start), 0
+	l, lines := newLimits(), 0
 	const hosts = 1_000_000
 	for i := range hosts {
 		if l.allow(Refused, fmt.Sprint(i), start) {
 			lines++
 		}
 	}
-	if lines != int(totalRates[Refused].burst) || len(l.hosts) > maxHosts+int(kinds) {
+	if lines != totalRates[Refused].burst || len(l.hosts) > maxHosts+int(kinds) {
 		t.Errorf("got %d lines and %d hosts in memory", lines, len(l.hosts))
 	}
 	left, sum := l.report(start), uint64(0)

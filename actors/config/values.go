@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize"
 )
 
 // Size is a number of bytes, or Unlimited.
@@ -17,16 +19,10 @@ const Unlimited = -1
 
 const unlimitedWord = "unlimited"
 
-var sizeUnits = []struct {
-	suffix string
-	bytes  int64
-}{ // Longest suffixes first: "B" ends them all.
-	{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"TiB", 1 << 40},
-	{"KB", 1e3}, {"MB", 1e6}, {"GB", 1e9}, {"TB", 1e12}, {"B", 1},
-}
-
-// groupedDigits matches a number with spaces between thousands, as the commands print it.
-var groupedDigits = regexp.MustCompile(`^\d{1,3}(\p{Zs}\d{3})+$`)
+// sizeForm matches a number, which may have spaces between thousands as the commands print it, and a unit.
+// It leaves out what humanize.ParseBytes would misread: 1,5GiB as 15GiB, and Java's 64M as 64 million.
+var sizeForm = regexp.MustCompile(
+	`(?i)^\+?(\d{1,3}(?:\p{Zs}\d{3})+|[\d_.]+(e[+-]?\d+)?)[\s\p{Zs}]*((?:[KMGT]i?)?B)?$`)
 
 // ParseSize parses a size such as "1048576", "64MiB", "1.5GiB" or "10MB". For "unlimited" and "-1" it
 // returns Unlimited.
@@ -35,27 +31,17 @@ func ParseSize(text string) (Size, error) {
 	if strings.EqualFold(text, unlimitedWord) || text == "-1" {
 		return Unlimited, nil
 	}
-	number, unit := text, int64(1)
-	for _, u := range sizeUnits {
-		if rest, found := strings.CutSuffix(strings.ToLower(text), strings.ToLower(u.suffix)); found {
-			number, unit = strings.TrimSpace(rest), u.bytes
-			break
+	if parts := sizeForm.FindStringSubmatch(text); parts != nil {
+		number, exponent, unit := strings.ReplaceAll(parts[1], "_", ""), parts[2], parts[3]
+		if value, err := strconv.ParseFloat(number, 64); err == nil && exponent != "" {
+			number = strconv.FormatFloat(value, 'f', -1, 64)
+		}
+		size, err := humanize.ParseBytes(strings.Join(strings.Fields(number), "") + unit)
+		if err == nil && size <= math.MaxInt64 {
+			return Size(size), nil
 		}
 	}
-	if groupedDigits.MatchString(number) {
-		number = strings.Join(strings.Fields(number), "")
-	}
-	if whole, err := strconv.ParseInt(strings.ReplaceAll(number, "_", ""), 10, 64); err == nil {
-		if whole < 0 || whole > math.MaxInt64/unit {
-			return 0, fmt.Errorf("%q is not between 0 and %d bytes", text, int64(math.MaxInt64))
-		}
-		return Size(whole * unit), nil
-	}
-	part, err := strconv.ParseFloat(number, 64)
-	if err != nil || math.IsNaN(part) || part < 0 || part*float64(unit) >= math.MaxInt64 {
-		return 0, fmt.Errorf("%q is not a size; write 1048576, 64MiB or 10GB", text)
-	}
-	return Size(part * float64(unit)), nil
+	return 0, fmt.Errorf("%q is not a size; write 1048576, 64MiB or 10GB", text)
 }
 
 // String formats the size in the largest binary unit that divides it, such as "64MiB". ParseSize accepts the
@@ -64,11 +50,9 @@ func (s Size) String() string {
 	if s == Unlimited {
 		return unlimitedWord
 	}
-	for _, u := range []string{"TiB", "GiB", "MiB", "KiB"} {
-		for _, unit := range sizeUnits {
-			if unit.suffix == u && s > 0 && int64(s)%unit.bytes == 0 {
-				return fmt.Sprintf("%d%s", int64(s)/unit.bytes, u)
-			}
+	for power := 4; power > 0 && s > 0; power-- {
+		if unit := Size(1) << (10 * power); s%unit == 0 {
+			return fmt.Sprintf("%d%ciB", s/unit, " KMGT"[power])
 		}
 	}
 	return strconv.FormatInt(int64(s), 10)
@@ -84,6 +68,9 @@ var spaceAfterLongUnits = strings.NewReplacer("d", "d ", "w", "w ", "y", "y ")
 // ParseDuration parses a duration in Go's notation ("90s", "1h30m"), in days, weeks or years ("1.5d", "2w",
 // "1y"), or in several such parts ("3d 4h"). For "unlimited" and "-1" it returns Unlimited. Other negative
 // durations are an error.
+//
+// Each part goes to time.ParseDuration. The parser of Prometheus has the long units, but refuses fractions
+// and microseconds, and go-str2duration has no years.
 func ParseDuration(text string) (time.Duration, error) {
 	text = strings.TrimSpace(text)
 	if strings.EqualFold(text, unlimitedWord) || text == "-1" {

@@ -11,12 +11,13 @@ func TestSizes(t *testing.T) {
 	for text, want := range map[string]Size{
 		"0": 0, "1048588": 1048588, "1_000": 1000, "64MiB": 64 << 20, "1.5GiB": 3 << 29, "10MB": 10e6, "7 KiB": 7 << 10,
 		"1 048\u202f576": 1 << 20, "64mib": 64 << 20, "UNLIMITED": Unlimited, "12B": 12, "unlimited": Unlimited, "-1": Unlimited, "2TiB": 2 << 40,
+		"1KB": 1000, "1kb": 1000, "1e9": 1e9, "1.5E+3KB": 15e5, "+5": 5, ".5KiB": 512, "9223372036854775807": 1<<63 - 1, "9007199254740993B": 1<<53 + 1,
 	} {
 		if got, err := ParseSize(text); err != nil || got != want {
 			t.Errorf("%q: got %d, %v, want %d", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "x", "-5", "9999999999GiB", "NaN", "1e300MiB", "MiB"} {
+	for _, text := range []string{"", "x", "-5", "9999999999GiB", "NaN", "1e300MiB", "MiB", "1,5GiB", "1,000", "64M", "64Mi", "1 5MiB", "1e999", "1.2.3", "9223372036854775808", "8388608TiB"} {
 		if got, err := ParseSize(text); err == nil {
 			t.Errorf("%q: got %d", text, got)
 		}

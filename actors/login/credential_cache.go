@@ -4,9 +4,9 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"maps"
-	"sync"
 	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
@@ -25,36 +25,25 @@ const (
 // that only this process has. A deleted user or a changed password therefore misses too. An attacker who can
 // read the memory of the process could test passwords quickly, but could also read them as they arrive.
 type credentialCache struct {
-	key []byte
-
-	mu    sync.Mutex
-	until map[[sha256.Size]byte]time.Time
+	key   []byte
+	until *lru.Cache[[sha256.Size]byte, time.Time] // The expirable LRU would start a goroutine that never ends.
 }
 
 func newCredentialCache() *credentialCache {
 	key := make([]byte, sha256.Size)
 	_, _ = rand.Read(key) // crypto/rand ends the process rather than return an error
-	return &credentialCache{key: key, until: map[[sha256.Size]byte]time.Time{}}
+
+	until, _ := lru.New[[sha256.Size]byte, time.Time](maxCacheEntries) // The size is positive.
+	return &credentialCache{key: key, until: until}
 }
 
 func (r *credentialCache) has(password string, c users.Credential) bool {
-	hash := r.hash(password, c)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return time.Now().Before(r.until[hash])
+	until, _ := r.until.Get(r.hash(password, c))
+	return time.Now().Before(until)
 }
 
 func (r *credentialCache) add(password string, c users.Credential) {
-	hash := r.hash(password, c)
-	now := time.Now()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.until) >= maxCacheEntries {
-		maps.DeleteFunc(r.until, func(_ [sha256.Size]byte, until time.Time) bool { return !now.Before(until) })
-	}
-	if len(r.until) < maxCacheEntries { // while the cache is full, new clients always use the Queue
-		r.until[hash] = now.Add(cacheTTL)
-	}
+	r.until.Add(r.hash(password, c), time.Now().Add(cacheTTL))
 }
 
 // hash returns the cache key. It needs no user name: salts are random, so a credential identifies its user.

@@ -15,6 +15,9 @@ const minColumnWidth = 12
 
 // Table collects rows and writes them in aligned columns, with numbers right-aligned. On a terminal that is
 // too narrow, the widest columns are truncated. Other output is never truncated.
+//
+// Package tabwriter mismeasures wide characters. go-pretty aligns whole columns, not cells, and fits a table
+// to a width by cutting off its last columns, so only the padding in line could be left to it.
 type Table struct {
 	printer *Printer
 	titles  []string

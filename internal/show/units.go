@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Bytes writes a size for people: 1.5 MiB.
+// Bytes writes a size for people: 1.5 MiB. Scripts read this form, and humanize.IBytes has another: it drops
+// the decimal from 10 on, and writes 1024 KiB for a byte less than 1 MiB.
 func Bytes(bytes int64) string {
 	if bytes > -1024 && bytes < 1024 {
 		return strconv.FormatInt(bytes, 10) + " B"

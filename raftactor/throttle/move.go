@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
@@ -44,8 +45,8 @@ func (t *Throttle) waitForMove(ctx context.Context, bytes int64, limit MoveLimit
 		share := max(cmp.Or(move.Receiver, move.PerSecond)/move.Incoming, 1)
 		step := min(bytes, max(share/stepsPerSecond, 1))
 		bytes -= step
-		if err := sleep(ctx, max(t.take(step, move.PerSecond), timeFor(step, share))); err != nil {
-			return err
+		if backoff.Sleep(ctx, max(t.take(step, move.PerSecond), timeFor(step, share))) != nil {
+			return context.Cause(ctx)
 		}
 		if move.Sent != nil {
 			move.Sent(step)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
@@ -13,6 +14,9 @@ import (
 type Limit func() (perSecond int64, throttled bool)
 
 // Throttle is a rate limiter that several snapshot transfers share. The zero value is ready to use.
+//
+// It keeps its debt as time. A rate.Limiter keeps it as bytes, so after the limit is lowered a transfer would
+// sleep off the bytes of the others at the new rate, for hours, and not see the limit being raised again.
 type Throttle struct {
 	mu   sync.Mutex
 	free time.Time // when all reservations so far end
@@ -57,22 +61,11 @@ func (t *Throttle) wait(ctx context.Context, bytes int64, limit Limit) error {
 			pause = t.take(step, perSecond)
 			bytes -= step
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return err
+		if backoff.Sleep(ctx, pause) != nil {
+			return context.Cause(ctx)
 		}
 	}
 	return nil
-}
-
-func sleep(ctx context.Context, pause time.Duration) error {
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // take reserves the time that bytes need after everything reserved before, and returns when that is over.

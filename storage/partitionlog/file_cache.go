@@ -12,7 +12,8 @@ import (
 // are needed and closed, rather those that are not in use, when there are too many; indexes of closed
 // segments are loaded and dropped in the same way. Files in use are never taken away: a file that is still
 // being sent closes with its last user, and the limits are exceeded for that long. A file with unsynced
-// writes is closed last, and synced before (filecache.Handle).
+// writes is closed last, and synced before (filecache.Handle). An LRU library would evict files in use, and
+// cannot bound the indexes by bytes.
 type HandleCache struct {
 	files   filecache.Pool
 	indexes filecache.Pool

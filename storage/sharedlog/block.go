@@ -22,7 +22,7 @@ const (
 )
 
 // blockCache holds the blocks that were used recently, in two generations. When the young generation has half
-// of the memory, the old one is dropped.
+// of the memory, the old one is dropped. An LRU library would bound the number of blocks, not their bytes.
 type blockCache struct {
 	mu         sync.Mutex
 	young, old generation

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // actions are the routes that change the cluster. The Action methods below have their paths, audit texts and
@@ -246,7 +247,7 @@ func (m Rebalance) releaseManual(o *Options, r *http.Request) (int, Changed) {
 	status, answer := o.perform(r, m)
 	if status == http.StatusOK && pinned > 0 {
 		answer.Message += fmt.Sprintf("; %s released, and may move",
-			counted(pinned, "partition that was placed by hand is", "partitions that were placed by hand are"))
+			show.Counted(pinned, "partition that was placed by hand is", "partitions that were placed by hand are"))
 	}
 	return status, answer
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/storage/janitor"
 )
 
@@ -108,5 +109,5 @@ func CheckCaughtUp(self Status, cluster ClusterStatus) error {
 		return nil
 	}
 	return fmt.Errorf("the node still gets records that it missed, of %s or more",
-		counted(behind, "partition", "partitions"))
+		show.Counted(behind, "partition", "partitions"))
 }

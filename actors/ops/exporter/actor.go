@@ -41,7 +41,7 @@ type query struct {
 // Spec returns how to spawn the actor.
 func Spec(table *partition.Table, log zerolog.Logger) kit.Spec {
 	return kit.Spec{
-		New:  func() kit.Actor { return &Actor{table: table} },
+		New:  func() kit.Actor { return &Actor{table: table, timestampCache: newTimestampCache()} },
 		Log:  &log,
 		Hang: kit.HangPolicy{Then: kit.Replace, Disk: true},
 	}
@@ -163,7 +163,7 @@ func (a *Actor) since(
 	if replica.Config().Compact {
 		cached.until = c.Now().Add(compactedTTL).UnixMilli()
 	}
-	if a.timestampCache.put(key, cached); since == skipping {
+	if a.timestampCache.Add(key, cached); since == skipping {
 		return notKnown
 	}
 	return since

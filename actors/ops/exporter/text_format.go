@@ -9,7 +9,8 @@ import (
 )
 
 // text writes metrics in the text format of Prometheus, line by line. All of them are gauges. A failed write
-// is reported by flush.
+// is reported by flush. The Prometheus library would allocate twenty times as much for a large scrape: see
+// BenchmarkLibrary.
 type text struct {
 	to   *bufio.Writer
 	name string // of the family that is being written

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -18,16 +20,22 @@ const (
 	maxSkipped = 1024
 	// skipping is the result of a lookup that has reached maxSkipped. The next one continues it.
 	skipping int64 = -3
-	// maxTimestamps is the capacity of each generation of the cache. It fits a node's whole query: offsets
-	// are looked up in the same order each time, so a smaller cache would evict every entry before its reuse.
+	// maxTimestamps is the capacity of the cache. It fits a node's whole query: offsets are looked up in the
+	// same order each time, so a smaller cache would evict every entry before its reuse.
 	maxTimestamps = maxOffsets
 	// compactedTTL is how long a timestamp is cached if compaction may remove its record.
 	compactedTTL = time.Minute
 )
 
 // timestampCache caches record timestamps, so that an idle group does not cause a disk read on every scrape.
-// It has two generations: when newer is full it replaces older, and a hit in older is copied to newer.
-type timestampCache struct{ newer, older map[recordAt]cachedTimestamp }
+type timestampCache struct {
+	*simplelru.LRU[recordAt, cachedTimestamp]
+}
+
+func newTimestampCache() timestampCache {
+	entries, _ := simplelru.NewLRU[recordAt, cachedTimestamp](maxTimestamps, nil) // The size is positive.
+	return timestampCache{entries}
+}
 
 // cachedTimestamp is an entry of timestampCache.
 type cachedTimestamp struct {
@@ -51,21 +59,10 @@ type recordAt struct {
 	offset protocol.Offset
 }
 
-func (t *timestampCache) get(at recordAt, now int64) (cachedTimestamp, bool) {
-	one, known := t.newer[at]
-	if !known {
-		if one, known = t.older[at]; known {
-			t.put(at, one)
-		}
-	}
+// get returns an entry, and reports whether it has not expired.
+func (t timestampCache) get(at recordAt, now int64) (cachedTimestamp, bool) {
+	one, known := t.Get(at)
 	return one, known && (one.until == 0 || now < one.until)
-}
-
-func (t *timestampCache) put(at recordAt, one cachedTimestamp) {
-	if t.newer == nil || len(t.newer) >= maxTimestamps {
-		t.newer, t.older = make(map[recordAt]cachedTimestamp), t.newer
-	}
-	t.newer[at] = one
 }
 
 // timeFrom returns Backlog.Since for an offset between the start and the end of the view, and the offset up

@@ -121,23 +121,23 @@ func TestAbortedRecordsHaveNoAge(t *testing.T) {
 
 // TestTimesAreForgottenWhenNobodyAsks keeps those that are asked for again and again.
 func TestTimesAreForgottenWhenNobodyAsks(t *testing.T) {
-	var known timestampCache
-	known.put(recordAt{offset: 0}, cachedTimestamp{since: 7})
+	known := newTimestampCache()
+	known.Add(recordAt{offset: 0}, cachedTimestamp{since: 7})
 	for i := range 3 * maxTimestamps {
-		known.put(recordAt{group: 1, offset: protocol.Offset(i)}, cachedTimestamp{since: 8})
+		known.Add(recordAt{group: 1, offset: protocol.Offset(i)}, cachedTimestamp{since: 8})
 		if got, has := known.get(recordAt{offset: 0}, 1); !has || got.since != 7 {
 			t.Fatalf("got %d, %t after %d others", got.since, has, i)
 		}
 	}
-	if _, has := known.get(recordAt{group: 1}, 1); has || len(known.newer)+len(known.older) > 2*maxTimestamps {
-		t.Errorf("got %d and %d times, and the first one: %t", len(known.newer), len(known.older), has)
+	if _, has := known.get(recordAt{group: 1}, 1); has || known.Len() > maxTimestamps {
+		t.Errorf("got %d times, and the first one: %t", known.Len(), has)
 	}
 }
 
 // TestTimestampCacheFitsAWholeQuery asks for as many times as there can be on a page, in the same order twice. Where
 // compaction may remove a record, its time counts for a while only.
 func TestTimestampCacheFitsAWholeQuery(t *testing.T) {
-	var known timestampCache
+	known := newTimestampCache()
 	missing := 0
 	for range 2 {
 		missing = 0
@@ -145,14 +145,14 @@ func TestTimestampCacheFitsAWholeQuery(t *testing.T) {
 			at := recordAt{offset: protocol.Offset(i)}
 			if _, has := known.get(at, 5); !has {
 				missing++
-				known.put(at, cachedTimestamp{since: 1})
+				known.Add(at, cachedTimestamp{since: 1})
 			}
 		}
 	}
 	if missing > 0 {
 		t.Errorf("%d of %d times were forgotten", missing, maxOffsets)
 	}
-	known.put(recordAt{}, cachedTimestamp{since: 1, until: 10})
+	known.Add(recordAt{}, cachedTimestamp{since: 1, until: 10})
 	if _, has := known.get(recordAt{}, 9); !has {
 		t.Error("a time is forgotten too early")
 	}

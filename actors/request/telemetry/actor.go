@@ -109,7 +109,7 @@ func (a *Actor) find(c *kit.Context, id InstanceID, client *Client) *instance {
 }
 
 func (a *Actor) scheduleExpiry(c *kit.Context) {
-	known := len(a.instances.byID)
+	known := a.instances.byID.Len()
 	a.options.Metrics.instances.Set(float64(known))
 	if now := c.Now(); known > 0 && now.Sub(a.sweepAt) > sweepEvery { // None is scheduled, or it was lost.
 		a.sweepAt = now.Add(sweepEvery)

@@ -1,9 +1,10 @@
 package telemetry
 
 import (
-	"container/list"
 	"encoding/base64"
 	"time"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
@@ -92,30 +93,21 @@ func (i *instance) check(m *Push, now time.Time) protocol.Code {
 
 // instances is an LRU cache of client instances.
 type instances struct {
-	byID  map[InstanceID]*list.Element
-	order *list.List // of *instance, most recently used first
+	byID *simplelru.LRU[InstanceID, *instance]
 }
 
 func newInstances() *instances {
-	return &instances{byID: make(map[InstanceID]*list.Element), order: list.New()}
+	byID, _ := simplelru.NewLRU[InstanceID, *instance](maxInstances, nil) // The size is positive.
+	return &instances{byID}
 }
 
 // find returns a client instance with its current subscription, and creates the instance if it is unknown.
 func (s *instances) find(id InstanceID, client *Client, all *subscriptions, now time.Time) *instance {
-	element := s.byID[id]
-	if element != nil && element.Value.(*instance).expired(now) {
-		s.remove(element)
-		element = nil
+	one, known := s.byID.Get(id)
+	if !known || one.expired(now) {
+		one = &instance{id: id, client: *client}
+		s.byID.Add(id, one)
 	}
-	if element == nil {
-		for len(s.byID) >= maxInstances {
-			s.remove(s.order.Back())
-		}
-		element = s.order.PushFront(&instance{id: id, client: *client})
-		s.byID[id] = element
-	}
-	s.order.MoveToFront(element)
-	one := element.Value.(*instance)
 	if one.since != all.from {
 		*one = instance{id: id, client: one.client, since: all.from, subscription: all.of(id, &one.client)}
 	}
@@ -123,18 +115,11 @@ func (s *instances) find(id InstanceID, client *Client, all *subscriptions, now 
 	return one
 }
 
-func (s *instances) remove(element *list.Element) {
-	delete(s.byID, element.Value.(*instance).id)
-	s.order.Remove(element)
-}
-
 // sweep removes the expired instances.
 func (s *instances) sweep(now time.Time) {
-	for element := s.order.Back(); element != nil; {
-		before := element.Prev()
-		if element.Value.(*instance).expired(now) {
-			s.remove(element)
+	for _, one := range s.byID.Values() {
+		if one.expired(now) {
+			s.byID.Remove(one.id)
 		}
-		element = before
 	}
 }

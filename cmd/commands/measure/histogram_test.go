@@ -9,7 +9,7 @@ import (
 
 // Percentiles are right to two in a hundred, from nanoseconds to hours.
 func TestPercentiles(t *testing.T) {
-	var s histogram
+	s := newHistogram()
 	if got := s.percentile(99); got != 0 {
 		t.Errorf("of nothing: got %v, want 0", got)
 	}

@@ -43,17 +43,17 @@ func (l *load) write(s *session.Session) (result, error) {
 		return result{}, err
 	}
 	value := text(l.size)
-	var times histogram
+	times := newHistogram()
 	var warm, count atomic.Int64
 	maxBytes := l.maxBytes
 	l.maxBytes = maxBytes / 10 // what the warm-up writes is on the disks too
-	if err := l.send(s, client, value, l.WarmUp, new(histogram), &warm); err != nil {
+	if err := l.send(s, client, value, l.WarmUp, newHistogram(), &warm); err != nil {
 		return result{}, err
 	}
 	l.maxBytes = max(1, maxBytes-warm.Load()*l.size)
 	began := time.Now()
-	err = l.send(s, client, value, l.For, &times, &count)
-	return resultOf(count.Load(), count.Load()*l.size, time.Since(began), &times), err
+	err = l.send(s, client, value, l.For, times, &count)
+	return resultOf(count.Load(), count.Load()*l.size, time.Since(began), times), err
 }
 
 // send produces records until the duration or the byte limit is reached.
@@ -111,7 +111,7 @@ func (l *load) keepPace(ctx context.Context, began time.Time, sent int64) {
 
 // fetchLatencies is a client hook that records the latency of Fetch requests.
 type fetchLatencies struct {
-	times histogram
+	times *histogram
 	on    atomic.Bool
 }
 
@@ -134,7 +134,7 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 			total += to[number] - offset
 		}
 	}
-	var timed fetchLatencies
+	timed := fetchLatencies{times: newHistogram()}
 	timed.on.Store(true)
 	client, err := s.Client(
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{l.topic.name: begin}), kgo.WithHooks(&timed),
@@ -168,7 +168,7 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 	timed.on.Store(false)
 	took := time.Since(began)
 	end()
-	return resultOf(count, bytes, took, &timed.times), nil
+	return resultOf(count, bytes, took, timed.times), nil
 }
 
 // nextRecords polls until there are records. If none come for too long, it returns the cluster's last error.

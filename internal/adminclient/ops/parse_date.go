@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,11 +10,11 @@ import (
 	"time"
 )
 
-// The date, the time of day and the zone are parsed separately. Package time, and the libraries that build on
-// it, take an unknown zone abbreviation for UTC and pick one reading of an ambiguous local time.
+// The date and the time of day go to time.Parse, and the zone is resolved here. Package time takes an unknown
+// zone abbreviation for UTC, and picks one reading of an ambiguous local time. The library dateparse does the
+// same, and refuses 24.12.2026.
 var (
-	dateTime = regexp.MustCompile(
-		`^(.+?)[ T](\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?: ?([AP]M)\b)?(.*?)( \d{4})?$`)
+	dateTime = regexp.MustCompile(`^(.+?)[ T](\d\d?:\d\d)(:\d\d(?:[.,]\d+)?)?(?: ?([AP]M)\b)?(.*?)( \d{4})?$`)
 	basicISO = regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`)
 	weekday  = regexp.MustCompile(`^(MON|TUE|WED|THU|FRI|SAT|SUN)[A-Z]* `)
 	yearLast = regexp.MustCompile(`^(\d\d?)([./-])(\d\d?)[./-](\d\d|\d{4})$`)
@@ -47,22 +48,20 @@ func parseDateTime(text string, local *time.Location) (time.Time, error) {
 		}
 		return inZone(day.Add(time.Hour), "", local)
 	}
-	day, err := parseDate(parts[1] + parts[8]) // The command date prints the year last.
+	day, err := parseDate(parts[1] + parts[6]) // The command date prints the year last.
 	if err != nil {
 		return time.Time{}, err
 	}
-	hour, minute, second, half := atoi(parts[2]), atoi(parts[3]), atoi(parts[4]), parts[6]
-	switch {
-	case hour > 23 || minute > 59 || second > 59 || half != "" && hour > 12:
-		return time.Time{}, errors.New("there is no such time of day")
-	case half == "AM":
-		hour %= 12
-	case half == "PM":
-		hour = hour%12 + 12
+	layout := "15:04:05"
+	if parts[4] != "" {
+		layout = "3:04:05PM"
 	}
-	nanos := atoi((parts[5] + "000000000")[:9])
-	wall := time.Date(day.Year(), day.Month(), day.Day(), hour, minute, second, nanos, time.UTC)
-	return inZone(wall, strings.TrimSpace(parts[7]), local)
+	clock, err := time.Parse(layout, parts[2]+cmp.Or(parts[3], ":00")+parts[4])
+	if err != nil {
+		return time.Time{}, errors.New("there is no such time of day")
+	}
+	wall := clock.AddDate(day.Year(), int(day.Month())-1, day.Day()-1) // The clock is on 1 January of year 0.
+	return inZone(wall, strings.TrimSpace(parts[5]), local)
 }
 
 // parseDate returns the start of a day in UTC.

@@ -10,6 +10,9 @@ const minLimitedBytes = 16 << 10
 
 // Limiter paces the fetchers of one mirror on one node. They fetch on credit, and wait until it is paid off.
 // The zero value has no limit. It is safe for concurrent use.
+//
+// A rate.Limiter does not fit. It refuses a charge above its burst, and a response can have any size. It also
+// earns the same time twice when responses are charged in another order than their fetches were sent.
 type Limiter struct {
 	rate   atomic.Int64 // bytes per second; 0: no limit
 	paidAt atomic.Int64 // Unix nanoseconds
