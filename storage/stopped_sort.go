@@ -146,14 +146,8 @@ func (s *Stopped) freeFiles() (live []sharedlog.Usage, err error) {
 	return live, s.WAL.MakeRoom()
 }
 
-// Downgrade lets versions without a shared log open the WAL. No checkpoint may need the shared log any more.
-// The caller must close s next.
-func (s *Stopped) Downgrade() error {
-	if _, err := s.freeFiles(); err != nil {
-		return err
-	}
-	if err := s.Shared.Store().RemoveOrphanedIndexes(); err != nil {
-		return err
-	}
-	return s.WAL.Downgrade()
+// FreeFiles frees the WAL files that neither a replay nor a checkpoint needs.
+func (s *Stopped) FreeFiles() error {
+	_, err := s.freeFiles()
+	return err
 }

@@ -24,8 +24,7 @@ type dataRecovery struct {
 }
 
 // reportLosses hands the reports that wait in the data directory to the metadata, and returns whether that
-// has stored them all, or cannot before an upgrade. The status lists them meanwhile. The image must have
-// caught up.
+// has stored them all. The status lists them meanwhile. The image must have caught up.
 func (r *dataRecovery) reportLosses(c *kit.Context) (areStored bool) {
 	dir, areStored := r.storage.home.Dir, true
 	for _, text := range dir.Losses() {
@@ -35,7 +34,7 @@ func (r *dataRecovery) reportLosses(c *kit.Context) (areStored bool) {
 			c.Log().Warn().Err(err).Msg("cannot note that a report of loss is stored; retrying")
 		}
 	}
-	return areStored || !r.view.current.Image().Reads(image.PolicyFormat)
+	return areStored
 }
 
 // checkCopy adopts a copied data directory once the other nodes have had their say. The image must have

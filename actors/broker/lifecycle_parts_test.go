@@ -175,19 +175,19 @@ func TestAnOlderCopyIsFatalAndALossOnlyIfItHasServed(t *testing.T) {
 	}
 }
 
-func TestMaintenanceBeginsOnlyWithPeersAndWithoutRaisingTheFormat(t *testing.T) {
+func TestMaintenanceBeginsOnlyWithPeers(t *testing.T) {
 	self, peer := registrationOf(1, image.PlacementFormat), registrationOf(2, image.PlacementFormat)
-	raise, o := lifecycleChange(image.Lifecycle{}), newPartOwner(t)
+	o := newPartOwner(t)
 	submits := spawnRecipient[metadata.Submit](o, nameMetadata)
 	begin := func(commands ...*metadatapb.Command) (follows bool) {
 		m := restartMaintenance{view: viewAfter(t, commands...)}
 		o.do(func(c *kit.Context) { follows = m.begin(c, time.Minute) })
 		return follows
 	}
-	if alone, raises := begin(self, raise), begin(self, peer); alone || raises || len(*submits) > 0 {
-		t.Errorf("got %t without peers, %t with an older format, and the requests %+v", alone, raises, *submits)
+	if begin(self) || len(*submits) > 0 {
+		t.Errorf("got the requests %+v without peers", *submits)
 	}
-	if !begin(self, peer, raise) || len(*submits) != 1 {
+	if !begin(self, peer) || len(*submits) != 1 {
 		t.Fatalf("got %+v, want one request", *submits)
 	}
 	submit, want := (*submits)[0], controller.SetMaintenance{Broker: 1, On: true, ForRestart: true}

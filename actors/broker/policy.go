@@ -23,7 +23,7 @@ import (
 func (r *resources) policySpec() kit.Spec {
 	options := policyactor.Options{
 		NodeID: r.self, View: r.policy, Current: r.current, Peers: r.peers, Events: r.events,
-		Metadata: r.child(nameMetadata), Brokers: r.child(nameBrokers), Raft: r.child(nameRaft), Log: r.options.Log,
+		Metadata: r.child(nameMetadata), Raft: r.child(nameRaft), Log: r.options.Log,
 	}
 	if r.remote.hasBucket() {
 		options.BucketOwner = func(ctx context.Context) (string, error) {

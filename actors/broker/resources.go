@@ -198,7 +198,6 @@ func (r *resources) prepareRepairs() {
 		r.storage.countStrays(r.options.registry)
 	}
 	r.storage.shards.ShareScrubRate()
-	r.storage.allowHolesAfterUpgrade(r.current)
 	r.report.Recopies.Register(r.options.registry)
 	r.refetch = refetch.Spec(refetch.Options{
 		NodeID: r.self, Shards: r.storage.shards, Table: r.table, Image: r.current.Image,
@@ -264,7 +263,6 @@ func (r *resources) env() *request.Env {
 		SetLogLevel:   r.options.SetLogLevel,
 		Now:           r.system.Now,
 		AdminURL:      r.report.AdminURL,
-		OldestRelease: r.report.OldestRelease,
 		ClusterAccess: clusterAccess(r.policy),
 		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}

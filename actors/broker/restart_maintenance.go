@@ -7,8 +7,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
-	"github.com/chronik-go/chronik/actors/metadata/downgrade"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
@@ -26,11 +24,10 @@ const maintenanceTime = time.Second
 // maintenanceBegun is the controller's answer to begin.
 type maintenanceBegun struct{ err error }
 
-// begin is step 0 of a controlled shutdown, and reports whether a maintenanceBegun follows. It never raises
-// the metadata format, because the node may be stopping for a rollback to its older version.
+// begin is step 0 of a controlled shutdown, and reports whether a maintenanceBegun follows.
 func (m *restartMaintenance) begin(c *kit.Context, within time.Duration) bool {
 	i, self := m.view.current.Image(), c.Self()
-	if len(i.Brokers()) <= 1 || downgrade.RaisesOldest(i.Format(), image.PlacementFormat) {
+	if len(i.Brokers()) <= 1 {
 		return false
 	}
 	m.submit(c, true, min(maintenanceTime, within), func(err error) { self.Tell(maintenanceBegun{err}) })

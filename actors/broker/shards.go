@@ -13,8 +13,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -172,13 +170,6 @@ func (d *nodeStorage) unlock() {
 // eraseAfter returns the deadline of deleted records.
 func eraseAfter(options *Options) time.Duration {
 	return cmp.Or(options.Config.Storage.EraseAfter, 24*time.Hour)
-}
-
-// allowHolesAfterUpgrade keeps segments in their old format while a rolling upgrade can be rolled back.
-func (d *nodeStorage) allowHolesAfterUpgrade(current *metadata.Current) {
-	for _, s := range d.shards.All() {
-		s.Shared.AllowHoles(func() bool { return current.Image().Reads(image.PolicyFormat) })
-	}
 }
 
 // keptFolderFinder returns the function that looks for old set-aside folders.

@@ -188,7 +188,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 		ProducerExpiration: func() time.Duration {
 			return time.Duration(configs().BrokerInt(kafka.ProducerExpiration)) * time.Millisecond
 		},
-		SpreadAtOnce:    len(settings.Disks()) > 1 || settings.Storage.Shards > 1,
+
 		EraseAfter:      eraseAfter(&r.options),
 		FindKeptFolders: r.storage.keptFolderFinder(r.report, &r.options),
 		Cleaner: &cleaner.Options{

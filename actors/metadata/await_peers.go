@@ -115,7 +115,7 @@ func (w *versionWaits) isHealthyPeer(node int32) bool {
 }
 
 // maybeCountPeer counts the outcome of a call of versionMethod, and returns false for any other call. A
-// failed call counts too: that node is down, slow, or runs an older release.
+// failed call counts too: that node is down or slow.
 func (w *versionWaits) maybeCountPeer(m link.Returned) bool {
 	wait := w.open[m.Token]
 	if wait == nil {

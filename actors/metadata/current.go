@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
-	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -18,8 +17,6 @@ const NoController int32 = -1
 type Current struct {
 	// Addresses has the addresses of nodes that the image may not know yet.
 	Addresses discovery.AddressCache
-	// History has what the snapshots and commands of this process mean for a downgrade.
-	History downgrade.History
 
 	image      atomic.Pointer[image.Image]
 	controller atomic.Int32

@@ -16,14 +16,10 @@ import (
 //
 // So the replica manager checks the actual replica states before such a registration is proposed.
 
-// diskCheckFormat is the first metadata format in which all brokers answer requests for replica states.
-const diskCheckFormat = 2
-
 // maybeCheckDisk starts the disk replacement check if a registration needs one, and reports whether it did.
 func (a *Actor) maybeCheckDisk(c *kit.Context, change *proposal) bool {
 	r, is := change.request.(controller.RegisterBroker)
-	if !is || !r.Empty || r.CheckedVersion != 0 || a.options.Replicas.IsZero() ||
-		!a.image.Reads(diskCheckFormat) {
+	if !is || !r.Empty || r.CheckedVersion != 0 || a.options.Replicas.IsZero() {
 		return false
 	}
 	if known := a.image.Broker(r.ID); known == nil || known.Directory == r.Directory {

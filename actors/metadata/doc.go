@@ -23,7 +23,7 @@
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
 //	          group.Want, group.DescribeMembers, group.DescribeReplica; link.Call, link.Notice, link.Answer;
 //	          Submitted, PeersAwaited, ImageChanged, ProducerIDAllocated, QuorumDescribed, BootstrapAccepted,
-//	          CheckDiskReplacement, ControllerChanged, DrainRequested; raftactor.Offline, raftactor.Online
+//	          CheckDiskReplacement, ControllerChanged; raftactor.Offline, raftactor.Online
 //	          and Removed to its parent
 //
 // # Parts

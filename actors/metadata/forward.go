@@ -69,24 +69,14 @@ func (a *Actor) forwardTarget() (int32, bool) {
 
 // forward sends a change to another node.
 func (a *Actor) forward(c *kit.Context, change *proposal, node int32) {
-	_, grows := change.request.(controller.AddReplicas)
-	if grows && controller.IsPlan(a.image, change.request) { // Older versions cannot decode the request.
-		a.proposals.open.Take(change.token)
-		a.executePlan(c, change)
-		return
-	}
-	if err := controller.CheckFormat(a.image, change.request); err != nil {
-		a.end(c, change, err)
-		return
-	}
-	question, can := controller.EncodeRequest(controller.Downgrade(change.request, a.image.Broker(node)))
+	question, can := controller.EncodeRequest(change.request)
 	if !can {
 		a.end(c, change, errNotController)
 		return
 	}
 	remaining := max(change.deadline.Sub(c.Now()), time.Millisecond)
 	question.Hops, question.TimeoutMs = change.hops+1, remaining.Milliseconds()
-	a.attempts.add(change, a.image, a.leader.Term, true)
+	a.attempts.add(change, a.leader.Term, true)
 	replyTo := a.answers.Address(c.Self())
 	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, replyTo, change.token)
 	if err != nil {

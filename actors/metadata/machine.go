@@ -74,7 +74,6 @@ func (m *Machine) Apply(entries []applier.Entry) ([]any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("apply metadata entry %d: %w", entry.Index, err)
 		}
-		m.config.Current.History.AddCommand(command)
 		liveness.Advance()
 		next, event := m.image.Apply(command)
 		m.image, m.index = next, entry.Index
@@ -89,9 +88,6 @@ func (m *Machine) Apply(entries []applier.Entry) ([]any, error) {
 // publish makes the image the newest of this node and tells the owner. The owner hears of it before the
 // proposers of the changes, since both messages come from this turn.
 func (m *Machine) publish(events []image.Event) {
-	if events == nil {
-		m.config.Current.History.AddSnapshot(m.image)
-	}
 	m.config.Current.noteDeleted(m.config.Current.Image(), m.image, events)
 	m.config.Current.publish(m.image)
 	m.config.Owner.Tell(applied{image: m.image, events: events})

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
@@ -38,16 +37,12 @@ func (Submitted) IsReply() {}
 // Subscribe asks for an ImageChanged now and after every change. A subscriber that stops is forgotten.
 type Subscribe struct {
 	Who kit.Address
-	// Reconciler also asks for ControllerChanged and DrainRequested. Only one subscriber may set it.
+	// Reconciler also asks for ControllerChanged. Only one subscriber may set it.
 	Reconciler bool
 }
 
 // ControllerChanged tells the reconciler that Current.Controller may have changed.
 type ControllerChanged struct{}
-
-// DrainRequested tells the reconciler of a drain that the controller has accepted but could not store,
-// because a broker runs an older version.
-type DrainRequested controller.Drain
 
 // ImageChanged tells a subscriber of a newer image. Images come in order and none is left out.
 type ImageChanged struct {

@@ -136,7 +136,7 @@ func TestAnAttemptIsGivenUpAfterSilenceOrANewTerm(t *testing.T) {
 		var s attempts
 		change := &proposal{request: controller.Drain{}, deadline: time.Unix(1, 0)}
 		changes.hold(change)
-		s.add(change, image.New(), 1, true)
+		s.add(change, 1, true)
 		got := 0
 		for tick := 1; tick < 10 && got == 0; tick++ {
 			if len(s.review(&changes, test.term, func() bool { return test.idle })) > 0 {

@@ -34,10 +34,9 @@ func firstIDOf(serial int64) int64 {
 	return image.MinRangedProducerID + int64(kit.Random.Uint64()%ranges)<<32 + int64(uint32(serial))
 }
 
-// SkipEntry returns an entry that takes the producer ids of lost entries, and their ids of Raft groups unless
-// an older version has to read it; see group.Skip. i is the newest image that this node has. A salvaged
-// replica has applied nothing after its checkpoint, so the versions of the brokers are in entries too.
-// salvages bounds the losses so far, including this one.
+// SkipEntry returns an entry that takes the producer ids and the ids of Raft groups of lost entries; see
+// group.Skip. i is the newest image that this node has, and entries follow it, since a salvaged replica has
+// applied nothing after its checkpoint. salvages bounds the losses so far, including this one.
 func SkipEntry(i *image.Image, entries []applier.Entry, salvages int) []byte {
 	return skipEntry(i, entries, SkippedProducerIDs, salvages)
 }
@@ -54,12 +53,10 @@ func skipEntry(i *image.Image, entries []applier.Entry, producerIDs int32, salva
 			i, _ = i.Apply(command)
 		}
 	}
-	skip := &metadatapb.AllocateProducerIds{Count: producerIDs}
-	command := &metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}}
-	if i.Reads(image.SalvageFormat) {
-		command.Format, skip.SkippedGroups = image.SalvageFormat, image.GroupsToSkip(i, salvages)
-	}
-	return metadatapb.EncodeCommand(command)
+	skip := &metadatapb.AllocateProducerIds{Count: producerIDs, SkippedGroups: image.GroupsToSkip(i, salvages)}
+	return metadatapb.EncodeCommand(&metadatapb.Command{
+		Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}, Format: image.SalvageFormat,
+	})
 }
 
 // producerIDs is this broker's block of producer ids and the requests that wait for the next one.

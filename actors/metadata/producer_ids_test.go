@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -36,22 +35,12 @@ func TestProducerIDsKeepTheirSerialNumber(t *testing.T) {
 	}
 }
 
-func TestASkipTakesGroupIDsIfTheUnappliedEntriesShowThatAllBrokersReadThat(t *testing.T) {
-	for format, skips := range map[int32]bool{image.SalvageFormat - 1: false, image.SalvageFormat: true} {
-		commands := []*metadatapb.Command{
-			{Kind: &metadatapb.Command_FormCluster{FormCluster: &metadatapb.FormCluster{ClusterId: "cluster"}}},
-			{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: &metadatapb.RegisterBroker{
-				Id: 1, Directory: []byte("0123456789abcdef"),
-				Features: []*metadatapb.FeatureRange{{Name: features.Format, Min: 1, Max: format}},
-			}}},
-		}
-		var entries []applier.Entry
-		for _, command := range commands {
-			entries = append(entries, applier.Entry{Data: metadatapb.EncodeCommand(command)})
-		}
-		skip, err := metadatapb.DecodeCommand(SkipEntry(image.New(), entries, 1))
-		if err != nil || skip.GetAllocateProducerIds().GetSkippedGroups() > 0 != skips {
-			t.Errorf("format %d: got %v and %v", format, skip, err)
-		}
+func TestASkipTakesGroupIDsAndRaisesTheFormat(t *testing.T) {
+	formed := metadatapb.EncodeCommand(&metadatapb.Command{
+		Kind: &metadatapb.Command_FormCluster{FormCluster: &metadatapb.FormCluster{ClusterId: "cluster"}},
+	})
+	skip, err := metadatapb.DecodeCommand(SkipEntry(image.New(), []applier.Entry{{Data: formed}}, 1))
+	if err != nil || skip.GetAllocateProducerIds().GetSkippedGroups() == 0 || skip.GetFormat() != image.SalvageFormat {
+		t.Errorf("got %v and %v", skip, err)
 	}
 }

@@ -26,7 +26,6 @@ const (
 	forRegistering
 	forProducerIDs
 	forPeer // forwarded by another broker
-	forPlan // one reassignment of a plan
 	forSweeping
 )
 
@@ -37,10 +36,9 @@ type proposal struct {
 	request     any
 	deadline    time.Time
 	replyTo     kit.Address // the caller
-	callerToken uint64      // token of the caller, or of the plan
+	callerToken uint64      // token of the caller
 	hops        uint32      // how often it has been forwarded
 	confirming  bool        // awaits a leadership check: see disk_replacement.go
-	expands     bool        // becomes many reassignments: see bulk_reassignment.go
 	checksDisk  bool        // awaits DiskReplacementChecked: see disk_replacement.go
 	attempt     *attempt    // nil unless an answer is due: see unanswered.go
 	doubtful    bool        // an abandoned attempt may have made the change
@@ -48,7 +46,6 @@ type proposal struct {
 	neededSince time.Time   // since when the quorum needs the leaving broker: see unregister.go
 
 	remoteResult *remoteResult // held until the local image includes the change
-	planProgress planProgress  // of a plan
 }
 
 // remoteResult is the outcome of a change that was forwarded to another broker.

@@ -58,15 +58,14 @@ func (a *Actor) flush(c *kit.Context) {
 	}
 }
 
-// send proposes a change to the local Raft group, which this replica leads. A plan is computed from the
-// image, so for a plan the group only confirms its leadership, which proves that the image is current.
+// send proposes a change to the local Raft group, which this replica leads. Before the replacement of a
+// disk, the group only confirms its leadership, which proves that the image is current.
 func (a *Actor) send(c *kit.Context, change *proposal) {
 	if a.demoteFirst(c, change) || a.maybeCheckDisk(c, change) {
 		return
 	}
 	request := change.request
-	change.confirming = replaces(request)
-	if change.expands = controller.IsPlan(a.image, request); change.expands || change.confirming {
+	if change.confirming = replaces(request); change.confirming {
 		request = group.Confirm{}
 	}
 	a.tellGroup(c, change, request)
@@ -74,7 +73,7 @@ func (a *Actor) send(c *kit.Context, change *proposal) {
 
 // tellGroup makes one attempt at the local Raft group.
 func (a *Actor) tellGroup(c *kit.Context, change *proposal, request any) {
-	a.attempts.add(change, a.image, a.leader.Term, false)
+	a.attempts.add(change, a.leader.Term, false)
 	a.core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: change.token})
 }
 
@@ -92,8 +91,6 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		change.confirming = false
 		a.proposals.open.Add(change.token, change, change.deadline)
 		a.tellGroup(c, change, change.request)
-	case change.expands:
-		a.executePlan(c, change)
 	case isRejected:
 		c.Log().Error().Err(rejected.Err).Msg("metadata change was rejected after it had passed the checks")
 		a.settle(c, change, nil, rejected.Err)
@@ -122,17 +119,11 @@ func (a *Actor) settle(c *kit.Context, change *proposal, event image.Event, err 
 	if change.doubtful && err != nil {
 		err = errLostLeadership // The topic that exists already may be that of this request.
 	}
-	drain, isDrain := change.request.(controller.Drain)
-	if isDrain && err == nil && !a.image.Reads(image.PlacementFormat) {
-		a.subscribers.tellReconciler(DrainRequested(drain))
-	}
 	switch version := a.image.Version(); change.purpose {
 	case forCaller:
 		change.replyTo.Tell(Submitted{Token: change.callerToken, Event: event, Err: err, Version: version})
 	case forPeer:
 		change.answerPeer(c, version, event, err)
-	case forPlan:
-		a.onMoved(c, change, event, err)
 	case forProducerIDs:
 		a.onBlock(c, event, err)
 	case forBootstrap, forRegistering:

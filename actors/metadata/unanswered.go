@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
 // A change gets no answer if the controller stalls while its link stays up, if an actor on the way is
@@ -37,9 +36,9 @@ type attempts struct {
 }
 
 // add records that a change is sent in a term.
-func (s *attempts) add(change *proposal, i *image.Image, term uint64, forwarded bool) {
+func (s *attempts) add(change *proposal, term uint64, forwarded bool) {
 	_, unregisters := change.request.(controller.UnregisterBroker)
-	lengthy := unregisters || replaces(change.request) || controller.IsPlan(i, change.request)
+	lengthy := unregisters || replaces(change.request)
 	change.attempt = &attempt{change: change, term: term, lengthy: forwarded && lengthy}
 	s.list = append(s.list, change.attempt)
 }

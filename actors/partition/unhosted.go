@@ -18,14 +18,6 @@ func DescribeCheckpoint(state []byte) partitionlog.StateInfo {
 	return partitionlog.DescribeState(log)
 }
 
-// CheckpointVersion returns the version of the envelope of a checkpoint, or 0 if it has none.
-func CheckpointVersion(state []byte) int {
-	if _, sealed := unseal(state); !sealed {
-		return 0
-	}
-	return int(state[1])
-}
-
 // Batches returns the record batches among the entries of a partition.
 func Batches(entries []applier.Entry) (batches []batch.Batch) {
 	for _, e := range entries {

@@ -32,15 +32,13 @@ func (a *Actor) refreshGaps() {
 	}
 	g.noticed = nil
 	list := g.list
-	if a.image.Reads(image.PolicyFormat) { // An older controller does not know the config.
-		for _, cause := range a.lossCauses() {
-			if !list.Knows(cause) {
-				g.noticed = append(g.noticed, idgaps.Due(cause, idgaps.Size))
-			}
+	for _, cause := range a.lossCauses() {
+		if !list.Knows(cause) {
+			g.noticed = append(g.noticed, idgaps.Due(cause, idgaps.Size))
 		}
-		if list.Lags(highest) {
-			g.noticed = append(g.noticed, idgaps.Seen(highest))
-		}
+	}
+	if list.Lags(highest) {
+		g.noticed = append(g.noticed, idgaps.Seen(highest))
 	}
 	if len(g.noticed) > 0 {
 		list = idgaps.Parse(g.value + "," + strings.Join(g.noticed, ","))

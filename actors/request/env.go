@@ -59,8 +59,6 @@ type Env struct {
 
 	// AdminURL returns the URL at which the HTTP listener is bound, or "" if it is off. It may be nil.
 	AdminURL func() string
-	// OldestRelease returns the oldest release to which the cluster may go back. It may be nil.
-	OldestRelease func() string
 	// RegistryURL returns the URL at which the schema registry is bound, or "" if it is off. It may be nil.
 	RegistryURL func() string
 

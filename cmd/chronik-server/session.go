@@ -38,9 +38,6 @@ func inSession(p process, parsed *kong.Context, flags *session.Flags) int {
 		err := session.Run(session.World{
 			Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr,
 		}, flags, func(s *session.Session) error {
-			if mayPreventDowngrade(parsed) {
-				s.WatchDowngrade()
-			}
 			if command, ok := parsed.Selected().Target.Addr().Interface().(cluster.AdminCommand); ok {
 				return cluster.Run(s, command)
 			}

@@ -576,7 +576,6 @@ func TestClusterIsSafeUnderChaos(t *testing.T) {
 		}
 		c := newCluster(t, seed+uint64(i), size)
 		c.rivals = i%4 == 3
-		c.replicas[0].older = i%3 == 2
 		for _, r := range c.replicas {
 			r.silent = true
 		}

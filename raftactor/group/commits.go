@@ -33,7 +33,7 @@ type commitNotifier struct {
 	prompt bool              // never hold a Commit back
 	turns  int               // turns in this tick that have sent a Commit
 	kept   []*raftpb.Message // the empty MsgApps of this turn
-	// takers are the followers whose last message was an acknowledgement with flagTakesCommits, and to which no
+	// takers are the followers whose last message was a plain acknowledgement, and to which no
 	// message is known to be lost since. The slice is replaced, never changed.
 	takers []uint64
 
@@ -124,7 +124,7 @@ func (k *commitNotifier) commit() Commit {
 	return Commit{Term: k.raft.term, Index: k.log.hard.Commit, Old: k.retention.old}
 }
 
-// tellAll sends a Commit to all reachable members, so that their entries age. Older versions ignore it.
+// tellAll sends a Commit to all reachable members, so that their entries age.
 func (k *commitNotifier) tellAll() {
 	out := k.out.effects()
 	out.Commit, out.HoldCommit = k.commit(), false

@@ -81,25 +81,3 @@ func TestCommitDoesNotCoverTheEntriesOfADeposedLeader(t *testing.T) {
 		t.Fatalf("want replica 3 to follow 2, with entry %d uncommitted:\n%s", last+1, c.describe())
 	}
 }
-
-// Such a follower takes a commit index only from an append, and ages its tail by two heartbeats.
-func TestFollowerOfAnOlderVersionGetsAppendsAndHeartbeats(t *testing.T) {
-	c := quiescentThree(t)
-	older := c.replica(3)
-	older.older = true // as after a restart that the leader has not noticed
-	c.write(2, 10)
-	c.wantAllApplied()
-	c.rest()
-	if got := c.sent(raftpb.MsgHeartbeat); got < 2*2 || older.core.retention.old != older.core.log.last {
-		t.Errorf("got %d heartbeats, and entries that are old up to %d of %d", got, older.core.retention.old, older.core.log.last)
-	}
-
-	older.older = false
-	c.write(1, 10)
-	clear(c.counts)
-	c.write(1, 10)
-	c.rest()
-	if got := c.sent(raftpb.MsgHeartbeat); got > 0 {
-		t.Errorf("got %d heartbeats after the upgrade, want none", got)
-	}
-}

@@ -51,7 +51,7 @@
 //     followers. A follower with uncommitted entries waits 7 ticks for any message of its leader. Raft then
 //     gets the ticks that it has missed, so its timeouts count from the start of the wait;
 //   - for 4 ticks after an event: a vote, a new role, term or membership, a snapshot, a rejected or dropped
-//     append, an entry refused for lack of disk space, an acknowledgement from an older version;
+//     append, an entry refused for lack of disk space;
 //   - while it has no leader or no reachable quorum, probes a follower, fetches a snapshot, holds blocked
 //     proposals, or has a leadership transfer or a membership change to finish.
 //

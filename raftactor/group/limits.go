@@ -45,8 +45,7 @@ const (
 	heartbeatTicks = 2
 
 	// quiesceTicks is how long an event keeps a replica awake. It is well below electionTicks, so a follower
-	// quiesces before it would time out on a quiescent leader. It has room for the two heartbeats by which a
-	// follower of an older version ages its tail.
+	// quiesces before it would time out on a quiescent leader.
 	quiesceTicks = 4
 
 	// leaderWaitTicks is when an acknowledgement is overdue. It is as long as the bounds of the ISR allow, so

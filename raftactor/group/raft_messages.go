@@ -51,7 +51,7 @@ import (
 //
 // In the WAL, the vote abstainedVote and the entry types of remnant.go have private meanings too.
 
-// msgOffer is free because proposals are never forwarded. Release 0.3.0 drops it.
+// msgOffer is free because proposals are never forwarded.
 const msgOffer = raftpb.MsgProp
 
 // fromPeer reports whether a peer may send messages of type t. Proposals and leadership transfer requests are
@@ -80,10 +80,10 @@ func newMessage(kind raftpb.MessageType, from, to, term uint64) *raftpb.Message 
 	return &raftpb.Message{Type: &kind, From: &from, To: &to, Term: &term}
 }
 
-// Flags in the Vote field of a response, which raft does not use. Older versions set none and ignore them.
-// Since each acknowledgement has them, a leader also notices a peer that has gone back to an older version.
+// Flags in the Vote field of a response, which raft does not use.
 const (
-	// flagTakesCommits says that the sender understands Commit, and needs no heartbeats while it is healthy.
+	// flagTakesCommits says that the sender needs no heartbeats while it is healthy. Every acknowledgement has
+	// it, since a leader of release 0.5.0 expects it.
 	flagTakesCommits = 1 << iota
 	// flagWakesLeader marks the message of wakeLeader, which acknowledges nothing new.
 	flagWakesLeader
@@ -99,10 +99,10 @@ func setFlags(response *raftpb.Message, flags uint64) { response.Vote = &flags }
 
 func flagsOf(response *raftpb.Message) uint64 { return response.GetVote() }
 
-// isPlainAcknowledgement reports whether m is what a healthy follower of this version sends.
+// isPlainAcknowledgement reports whether m is what a healthy follower sends.
 func isPlainAcknowledgement(m *raftpb.Message) bool {
 	return m.GetType() == raftpb.MsgAppResp && !m.GetReject() &&
-		flagsOf(m)&(flagTakesCommits|flagWakesLeader) == flagTakesCommits
+		flagsOf(m)&flagWakesLeader == 0
 }
 
 // attachAge tells the receiver of a MsgApp which entries are old, and ageOf reads that.

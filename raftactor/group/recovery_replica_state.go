@@ -54,7 +54,7 @@ type ReplicaState struct {
 	// holds for the first initial voter, for a replica with an entry from a leader of this group, and in a
 	// group that replaced none.
 	HasFormerLog bool
-	// Bounds is nil unless the replica abstains. An older version does not report it.
+	// Bounds is nil unless the replica abstains.
 	Bounds *Bounds
 }
 

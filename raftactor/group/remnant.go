@@ -23,7 +23,7 @@ import (
 //	typeHole               0      nothing, or holePadding zeros and the beginning of the damaged data
 //	typeBounds, the last   0      flags u8, then term and index u64 of the floor and of the ceiling
 //
-// So the first append of a leader removes the remnant. Release 0.3.0 refuses the group because of the terms.
+// So the first append of a leader removes the remnant.
 const (
 	typeDetached = 0x80
 	typeLinked   = 0x40

@@ -138,7 +138,6 @@ type replica struct {
 	now         uint64
 	awake       bool   // as last traced
 	ticks       int    // that the clock has sent
-	older       bool   // acts towards its leader like a version that knows no Commit
 	silent      bool   // the applier heeds Apply.Silent; otherwise tests see at once what is applied
 	progress    uint64 // of silent Applies
 
@@ -211,10 +210,9 @@ const msgCommit = raftpb.MsgReadIndexResp
 // step gives the core a message from the network.
 func (r *replica) step(m *raftpb.Message) {
 	r.core.AppliedSilently(r.progress)
-	switch {
-	case m.GetType() != msgCommit:
+	if m.GetType() != msgCommit {
 		r.core.Step(m)
-	case !r.older:
+	} else {
 		r.core.StepCommit(Commit{Term: m.GetTerm(), Index: m.GetCommit(), Old: m.GetVote()})
 	}
 }
@@ -222,11 +220,7 @@ func (r *replica) step(m *raftpb.Message) {
 func (r *replica) send(messages []*raftpb.Message) {
 	for _, m := range messages {
 		r.tracef("send: %s", describeMessage(m))
-		m = proto.Clone(m).(*raftpb.Message)
-		if r.older {
-			m.Vote = nil
-		}
-		r.outbox = append(r.outbox, m)
+		r.outbox = append(r.outbox, proto.Clone(m).(*raftpb.Message))
 	}
 }
 

@@ -35,7 +35,7 @@ import (
 // A leader samples its applied index in its first turn after ageTicks, and an entry is old at the second
 // sample, or when the group has been idle for idleWorkTicks. The followers learn what is old from appends and
 // from Commit. One that misses the last of these keeps its young entries until the next. Heartbeats count as
-// samples too, for leaders of an older version.
+// samples too.
 type retention struct {
 	raft    *raftNode
 	log     *replicaLog

@@ -164,7 +164,7 @@ func (m *model) compare(cause Cause, grade Grade, isBetter func(*report) bool) C
 	case len(m.peers) == 0:
 		cause.Tolerated = "it is the only node"
 	case others < 2:
-		cause.Tolerated = "fewer than two other nodes are linked and have version 0.4.0 or later"
+		cause.Tolerated = "fewer than two other nodes are linked and report their health"
 	default:
 		cause.Tolerated = "the other nodes are no better"
 	}

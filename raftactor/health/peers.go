@@ -22,7 +22,7 @@ const (
 type peer struct {
 	contact   link.Contact
 	instance  uint64  // of the process that was last Linked
-	report    *report // nil while no pings arrive, and from an older version
+	report    *report // nil while no pings arrive
 	body      []byte  // the encoded report
 	reported  time.Duration
 	mute      time.Duration // for how long it has answered without pinging
@@ -52,7 +52,7 @@ func (m *model) receive(from int32, body []byte) bool {
 	m.hasNews = true
 	before, decoded := p.report, new(report)
 	if err := json.Unmarshal(body, decoded); err != nil {
-		p.report = nil // The peer counts as one of an older version.
+		p.report = nil
 		return false
 	}
 	decoded.Grade = min(max(decoded.Grade, Healthy), Stalled)

@@ -129,7 +129,7 @@ type report struct {
 	Latency time.Duration `json:"latency,omitempty"`
 	// Clients is the last Sample.Clients that was not 0, while the node writes.
 	Clients time.Duration `json:"clients,omitempty"`
-	// MoveLimit is Config.MoveLimit. Older versions send none.
+	// MoveLimit is Config.MoveLimit.
 	MoveLimit int64 `json:"move_limit,omitempty"`
 	// Further is the latency of the slowest further disk. Stalls says that one of them is stalled.
 	Further time.Duration `json:"further,omitempty"`
@@ -138,7 +138,7 @@ type report struct {
 	Links map[int32]int `json:"links,omitempty"`
 	// Probations has the lapses of the peers that this node has put on probation.
 	Probations map[int32]int `json:"probations,omitempty"`
-	// ProbationTimes has the lengths of those probations. Versions before 0.5.0 send none.
+	// ProbationTimes has the lengths of those probations.
 	ProbationTimes map[int32]time.Duration `json:"probation_times,omitempty"`
 	// Unwell has the grades of the Linked peers that are not Healthy. It and Controller, which is that of the
 	// Sample, are for the nodes that lack a link.

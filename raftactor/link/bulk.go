@@ -143,7 +143,7 @@ func (b *bulkConn) SendMsg(message any) error {
 func (d *dialer) serveBulk(r *reader, b *bulkConn, goroutines *sync.WaitGroup) {
 	s := r.session
 	beat := wire.Beat{Time: b.ping, Items: func() []wire.Item { return []wire.Item{s.ping()} }}
-	goroutines.Go(func() { d.write(s, b.outbox, beat, b, nil) })
+	goroutines.Go(func() { d.write(s, b.outbox, beat, b) })
 	goroutines.Go(func() {
 		defer s.recover("reader")
 		s.cancel(r.runBulk(b))

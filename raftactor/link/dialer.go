@@ -30,7 +30,7 @@ type dialer struct {
 	// connections.
 	timeout time.Duration
 
-	tracksPositions bool // the peer understands wire.Mark items
+	tracksPositions bool // the peer takes wire.Mark items
 }
 
 // run connects and serves the connection. It sends the actor opened if the handshake succeeds, and always
@@ -60,19 +60,17 @@ func (d *dialer) serve(parent context.Context) error {
 	}
 	late := time.AfterFunc(d.timeout, func() { cancel(expired()) })
 	defer late.Stop()
-	out, welcome, err := d.greet(ctx, conn)
+	control, welcome, number, err := d.greet(ctx, conn)
 	if !late.Stop() {
 		return expired()
 	}
 	if err != nil {
 		return err
 	}
-	s := d.session(*welcome, cancel, time.Now, out.connections(d.peers))
+	s := d.session(*welcome, cancel, time.Now, d.peers.options.Connections)
 	s.ctx = ctx
-	if out.bulk == nil {
-		if err := d.openBulk(s, conn.endpoint, out.session); err != nil {
-			return err
-		}
+	if err := d.openBulk(s, conn.endpoint, number); err != nil {
+		return err
 	}
 	s.failureDetector = &failureDetector{session: s, limit: d.peers.options.Silence}
 	s.failureDetector.heard(s.age()) // The time for the bulk connections was no silence.
@@ -87,16 +85,11 @@ func (d *dialer) serve(parent context.Context) error {
 	var others sync.WaitGroup
 	beat := wire.Beat{Time: pings, Items: func() []wire.Item { return d.peer.beat(s) }}
 	s.control.Add(s.ping())
-	others.Go(func() { d.write(s, s.control, beat, out.control, nil) })
+	others.Go(func() { d.write(s, s.control, beat, control) })
 	for _, b := range s.bulkConns {
 		d.serveBulk(r, b, &others)
 	}
-	if out.bulk != nil {
-		others.Go(func() { d.write(s, s.bulk[0], wire.Beat{}, out.bulk, out.bulk.RecvMsg) })
-		others.Go(func() { d.write(s, s.aside, wire.Beat{}, out.aside, nil) })
-		others.Go(func() { r.follow(out.aside) })
-	}
-	err = r.run(out.control)
+	err = r.run(control)
 	cause := context.Cause(ctx) // the local reason for closing, not the read error that it caused
 	cancel(err)
 	others.Wait()
@@ -106,65 +99,36 @@ func (d *dialer) serve(parent context.Context) error {
 	return err
 }
 
-// streams are the gRPC streams of one link.
-type streams struct {
-	session     uint64 // the number that the peer has given it
-	control     grpc.ClientStream
-	bulk, aside grpc.ClientStream // nil if the peer accepts bulk connections
-}
-
-// connections returns how many ways there are for appends.
-func (s *streams) connections(p *Peers) int {
-	if s.bulk != nil {
-		return 1
-	}
-	return p.options.Connections
-}
-
-// greet exchanges hellos on the control stream. For a peer that accepts no bulk connections, it then opens
-// two bulk streams. It sends this node's newest hello, and checks the peer's against the newest too.
-func (d *dialer) greet(ctx context.Context, conn *connection) (out streams, _ *Hello, err error) {
-	out.control, err = conn.NewStream(ctx, &wire.ControlStream, wire.ControlMethod)
+// greet exchanges hellos on a new control stream, and returns the number that the peer has given the session.
+// It sends this node's newest hello, and checks the peer's against the newest too.
+func (d *dialer) greet(ctx context.Context, conn *connection) (grpc.ClientStream, *Hello, uint64, error) {
+	control, err := conn.NewStream(ctx, &wire.ControlStream, wire.ControlMethod)
 	if err != nil {
-		return out, nil, conn.explain(err)
+		return nil, nil, 0, conn.explain(err)
 	}
-	err = out.control.SendMsg(&wire.Frame{Items: conn.seal(wire.Unfold(d.hello())...)})
+	err = control.SendMsg(&wire.Frame{Items: conn.seal(wire.Unfold(d.hello())...)})
 	if err != nil && !errors.Is(err, io.EOF) { // after EOF, RecvMsg returns the cause
-		return out, nil, plain(err)
+		return nil, nil, 0, plain(err)
 	}
 	var answer wire.Frame
-	if err := out.control.RecvMsg(&answer); err != nil {
-		return out, nil, conn.explain(err)
+	if err := control.RecvMsg(&answer); err != nil {
+		return nil, nil, 0, conn.explain(err)
 	}
 	items, err := conn.unseal(answer.Items)
 	if err != nil {
-		return out, nil, err
+		return nil, nil, 0, err
 	}
 	welcome, number, err := d.welcome(items)
+	if err == nil && wire.ReleaseOf(number) == 0 {
+		err = d.probeRelease(control, welcome)
+	}
 	if err != nil {
-		return out, nil, err
+		return nil, nil, 0, err
 	}
-	if out.session = number; number&wire.FlagBulkConnections != 0 {
-		return out, welcome, nil
+	if err := d.peers.CheckRelease(welcome, number); err != nil {
+		return nil, nil, 0, refusal{error: err}
 	}
-	if out.bulk, err = join(ctx, conn, number); err != nil {
-		return out, nil, err
-	}
-	out.aside, err = join(wire.Aside(ctx), conn, number)
-	return out, welcome, err
-}
-
-// join opens a bulk stream of the session that the peer has given a number.
-func join(ctx context.Context, conn *connection, number uint64) (grpc.ClientStream, error) {
-	stream, err := conn.NewStream(ctx, &wire.BulkStream, wire.BulkMethod)
-	if err != nil {
-		return nil, plain(err)
-	}
-	frame := wire.Frame{Items: []wire.Item{{Kind: wire.Join, Number: number}}}
-	if err := stream.SendMsg(&frame); err != nil {
-		return nil, plain(err)
-	}
-	return stream, nil
+	return control, welcome, number, nil
 }
 
 // hello returns the first item of a connection. If the peer's last refusal asked for it, the item includes
@@ -172,7 +136,7 @@ func join(ctx context.Context, conn *connection, number uint64) (grpc.ClientStre
 func (d *dialer) hello() wire.Item {
 	hello := d.peers.self.Hello()
 	number := wire.GreetNumber(d.peers.dials.Add(1), d.node)
-	greet := wire.Item{Kind: wire.Greet, Hello: &hello, Number: number | wire.FlagRefuserHello}
+	greet := wire.Item{Kind: wire.Greet, Hello: &hello, Number: number}
 	if positions := d.peers.options.Past; positions != nil {
 		greet.Number |= wire.FlagPositions
 		if directory := d.peer.asked.Swap(nil); directory != nil {

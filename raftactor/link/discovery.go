@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
@@ -12,9 +11,6 @@ import (
 
 // AnyNode is the End.Node of a discovery request, whose sender knows only an address.
 const AnyNode int32 = -1
-
-// ErrNoDiscovery says that a node does not understand discovery requests.
-var ErrNoDiscovery = errors.New("the node runs an older version, which does not know --join")
 
 // Discover sends a discovery request to whichever node listens at address, and waits for the response. The
 // connection is authenticated like a link and closed afterwards. It never replaces a link, so a sender with
@@ -37,9 +33,6 @@ func (p *Peers) Discover(ctx context.Context, address string, body []byte) ([]by
 	}
 	var response wire.Frame
 	if err := stream.RecvMsg(&response); err != nil {
-		if strings.Contains(err.Error(), wire.NoHello) {
-			return nil, ErrNoDiscovery
-		}
 		return nil, conn.explain(err)
 	}
 	items, err := conn.unseal(response.Items)

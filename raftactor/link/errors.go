@@ -12,13 +12,16 @@ var (
 	ErrTimeout = errors.New("node has not answered in time")
 	// ErrBusy says that too much is under way already and nothing was sent: ask again later.
 	ErrBusy = errors.New("too much is waiting to be sent to the node")
-	// ErrTooOld says that the node has refused a Method because it runs an older version.
+	// ErrTooOld says that the node lacks the service of a Method, because it runs the previous release.
 	ErrTooOld = errors.New("node runs an older version")
 
 	// errSilent ends the session of a peer that does not answer but has not closed the connection: it may be
 	// frozen or cut off.
 	errSilent = errors.New("peer is silent")
 )
+
+// UnknownService begins the text with which a node refuses a call for a service that it lacks.
+const UnknownService = "unknown service"
 
 // tooOldError is a refusal that also matches ErrTooOld. It keeps the text of the refusal.
 type tooOldError struct{ error }

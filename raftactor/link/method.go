@@ -24,13 +24,6 @@ type Method[Q, R any] struct {
 	Timeout  time.Duration // 0: DefaultTimeout
 	Request  Codec[Q]
 	Response Codec[R]
-	// TooOld recognizes the error with which an older version refuses the call. It may be nil.
-	TooOld func(error) bool
-}
-
-// RefusedWith returns a Method.TooOld that looks for a text, since only the text of an error crosses a link.
-func RefusedWith(text string) func(error) bool {
-	return func(err error) bool { return strings.Contains(err.Error(), text) }
 }
 
 // Within returns the method with another timeout.
@@ -73,12 +66,12 @@ func (m Method[Q, R]) SendLocal(to kit.Address, node int32, request Q, replyTo k
 }
 
 // Result decodes the outcome of a call. The error is that of Returned or of the codec. It also matches
-// ErrTooOld if TooOld has recognized it.
+// ErrTooOld if the node lacks the service.
 func (m Method[Q, R]) Result(returned Returned) (response R, err error) {
 	switch err = returned.Err; {
 	case err == nil:
 		return m.Response.Decode(returned.Body)
-	case m.TooOld != nil && m.TooOld(err):
+	case strings.Contains(err.Error(), UnknownService):
 		err = tooOldError{err}
 	}
 	return response, err

@@ -12,7 +12,7 @@ import (
 )
 
 var inverseMethod = Method[float64, float64]{
-	Service: 99, Timeout: time.Second, TooOld: RefusedWith("unknown kind"),
+	Service: 99, Timeout: time.Second,
 	Request: JSON[float64]('i'), Response: JSON[float64](),
 }
 
@@ -45,10 +45,8 @@ func TestMethodReturnsTheResponseOrTheCause(t *testing.T) {
 			t.Errorf("request %v: got %v, want an error with %q", request, err, want)
 		}
 	}
-	newer := inverseMethod
-	newer.Request = JSON[float64]('n')
-	_, err := newer.Call(t.Context(), links, 2, 4)
-	if !errors.Is(err, ErrTooOld) || err.Error() != "unknown kind of call" {
+	lacking := linksTo(func(call Call) { call.ReplyTo.Tell(Returned{Err: RemoteError{Text: UnknownService + " 99"}}) })
+	if _, err := inverseMethod.Call(t.Context(), lacking, 2, 4); !errors.Is(err, ErrTooOld) || err.Error() != "unknown service 99" {
 		t.Errorf("got %v, want ErrTooOld with the text of the refusal", err)
 	}
 	if _, err := inverseMethod.Call(t.Context(), nil, 2, 4); !errors.Is(err, ErrDown) {

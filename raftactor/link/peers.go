@@ -37,7 +37,7 @@ type Options struct {
 	// Transport, if not nil, replaces gRPC.
 	Transport Transport
 	// Health returns the body of a notice for ServiceHealth, which is sent with each ping. It is called on the
-	// goroutines that send the pings, and may be nil. Older versions ignore the notice.
+	// goroutines that send the pings, and may be nil.
 	Health func() []byte
 }
 
@@ -252,7 +252,8 @@ type peer struct {
 
 	leaving atomic.Bool // what Leaving returns
 
-	asked atomic.Pointer[string] // the directory whose WAL position a refusing peer asked for
+	asked  atomic.Pointer[string] // the directory whose WAL position a refusing peer asked for
+	tooOld atomic.Uint64          // the Hello.Instance of a process that probeRelease has found too old
 
 	deferredPong atomic.Uint64 // number of the newest ping of the peer that has no pong yet; 0: none
 	pings        atomic.Uint64 // pings received from the peer

@@ -14,12 +14,6 @@ import (
 
 var errClosed = errors.New("peer has closed the connection")
 
-// follow reads a stream on its own goroutine, and ends the session when the stream ends.
-func (r *reader) follow(stream grpc.ClientStream) {
-	defer r.session.recover("reader")
-	r.session.cancel(r.run(stream))
-}
-
 // run reads until the stream ends and returns why it did.
 func (r *reader) run(stream grpc.ClientStream) error {
 	var frame wire.Frame

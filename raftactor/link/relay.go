@@ -8,7 +8,7 @@ import (
 )
 
 // A notice or a call for a node without a link can travel through one third node, in an envelope for
-// ServiceRelay. A node of an older version drops such a notice, and refuses such a call.
+// ServiceRelay.
 //
 //	| leg (1 byte) | service (1 byte) | node (4 bytes, big-endian) | body |
 const (

@@ -29,12 +29,11 @@ type session struct {
 	control   *wire.Outbox
 	bulk      []*wire.Outbox // appends; see appends
 	aside     *wire.Outbox   // large calls
-	bulkConns []*bulkConn    // none over a Transport, or if the peer accepts none
+	bulkConns []*bulkConn    // none over a Transport
 
-	tunnels      tunnelPool
-	lacksTunnels atomic.Bool // the peer has answered that it does not know tunnels
+	tunnels tunnelPool
 
-	positions    PositionTracker // nil if the peer does not understand wire.Mark
+	positions    PositionTracker // nil if the peer takes no wire.Mark
 	sentPosition datadir.Mark    // the last position sent; owned by the control stream's writer
 	beatItems    [4]wire.Item    // the same
 
@@ -44,7 +43,7 @@ type session struct {
 }
 
 // positionUpdate returns an item with this node's durable WAL position, if that has changed and the peer
-// understands it.
+// takes it.
 func (s *session) positionUpdate() []wire.Item {
 	if s.positions == nil {
 		return nil

@@ -23,7 +23,7 @@ const (
 	tunnelTimeout = 10 * time.Second
 )
 
-// ErrNoTunnels says that the peer's build, or Options.Transport, has no tunnels. Calls still reach the peer.
+// ErrNoTunnels says that Options.Transport has no tunnels. Calls still reach the peer.
 var ErrNoTunnels = errors.New("the node has no tunnels")
 
 // Socket is the connection in which a tunnel ends on the node that accepts it.
@@ -47,7 +47,7 @@ func (p *Peers) Tunnel(ctx context.Context, node int32, header []byte, socket ne
 	switch {
 	case s == nil:
 		return ErrDown
-	case p.HasTransport() || s.lacksTunnels.Load():
+	case p.HasTransport():
 		return ErrNoTunnels
 	}
 	address, _ := one.address.Load().(string)
@@ -68,9 +68,6 @@ func (p *Peers) Tunnel(ctx context.Context, node int32, header []byte, socket ne
 		go func() { _ = wire.SendBytes(stream, socket) }()
 		go func() { end(wire.ReceiveBytes(socket, stream)) }()
 		return nil
-	case codes.Unimplemented:
-		s.lacksTunnels.Store(true)
-		err = ErrNoTunnels
 	case codes.Unavailable:
 		s.tunnels.retire(conn)
 	}

@@ -32,7 +32,7 @@ type Backlog struct {
 // Load is what a node tells the senders of moves.
 type Load struct {
 	Latency time.Duration // of its writes; 0 if there are none
-	Limit   int64         // the bytes per second that it accepts; with 0, which older versions say, MinMoveRate
+	Limit   int64         // the bytes per second that it accepts; with 0, MinMoveRate
 }
 
 // Adaptive sets the rates of the moves that a node sends, if no operator has set one. Each node has a rate,

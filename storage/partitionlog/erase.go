@@ -52,10 +52,6 @@ func (s *Shared) DeadBytes() map[wal.GroupID]DeadRange {
 	return dead
 }
 
-// AllowHoles sets a function that reports whether segments may get holes, which release 0.3.0 cannot read.
-// Without one they may.
-func (s *Shared) AllowHoles(allowed func() bool) { s.holesAllowed.Store(&allowed) }
-
 // Erase does one step of about limit bytes towards erasing the DeadRange of a log, and returns the bytes that
 // it has written. It reports whether the log needs a checkpoint, before the next step or to drop its claims.
 // Only the sorter calls it, again and again until the range is gone, and never during a step of a Sort.
@@ -68,8 +64,7 @@ func (s *Shared) Erase(group wal.GroupID, limit int64) (bytes int64, checkpoint 
 		return 0, false, fmt.Errorf("%w for a step that hangs", ErrErasureWaits)
 	}
 	defer l.erasing.Unlock()
-	allowed := s.holesAllowed.Load()
-	step := eraser{log: l, segment: l.View().segments[0], allowed: allowed == nil || (*allowed)()}
+	step := eraser{log: l, segment: l.View().segments[0]}
 	switch err = step.run(max(limit, 1)); {
 	case err == nil, errors.Is(err, errReplaced), errors.Is(err, ErrOffsetOutOfRange):
 		return step.bytes, step.checkpoint, nil
@@ -103,7 +98,6 @@ func (s *Segment) noteErasable(durable *format.State) {
 type eraser struct {
 	log        *Log
 	segment    *Segment
-	allowed    bool
 	bytes      int64
 	checkpoint bool
 }
@@ -153,9 +147,7 @@ func (e *eraser) announce() (below protocol.Offset, err error) {
 	err = e.locked(func() error {
 		e.checkpoint = len(l.local.retired) > 0
 		switch wiped := s.wiped().Offset; {
-		case l.start <= wiped, !e.allowed && e.checkpoint:
-		case !e.allowed && !s.erasureAnnounced:
-			return fmt.Errorf("%w until all nodes run this version", ErrErasureWaits)
+		case l.start <= wiped:
 		case s.erase.below <= wiped:
 			s.erasureAnnounced = true
 			return errNeedsCheckpoint

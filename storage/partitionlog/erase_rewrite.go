@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// RemoveHole replaces an erased segment by an ordinary one, which earlier versions and Kafka's tools can
+// RemoveHole replaces an erased segment by an ordinary one, which Kafka's tools can
 // read. The node must be stopped and the log sorted. checkpoint must write a durable checkpoint of the log.
 func (s *Shared) RemoveHole(group wal.GroupID, checkpoint func() error) error {
 	l := s.log(group)

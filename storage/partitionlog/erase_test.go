@@ -161,17 +161,12 @@ func TestErasureSurvivesPowerLossAtEveryOperation(t *testing.T) {
 	}
 }
 
-func TestErasureWaitsForTheUpgradeAndForRegionsOfAnEarlierLog(t *testing.T) {
-	r, upgraded := markedLog(t, batch.NoCompression, 0, true), false
-	r.shared.AllowHoles(func() bool { return upgraded })
+func TestErasureWaitsForRegionsOfAnEarlierLog(t *testing.T) {
+	r := markedLog(t, batch.NoCompression, 0, true)
 	old := r.log.View()
 	region, err := old.Read(7, 1, true)
 	must(t, errors.Join(err, r.log.AdvanceStart(7)))
-	if err := r.eraseAll(); !errors.Is(err, ErrErasureWaits) || r.log.local.captureShared().Erased {
-		t.Fatalf("got %v before the upgrade", err)
-	}
 	r.checkpointNow()
-	upgraded = true
 	must(t, errors.Join(r.log.Close(), r.open(Rebuild)))
 	if err := r.eraseAll(); !errors.Is(err, ErrErasureWaits) {
 		t.Fatalf("got %v while a region is held", err)

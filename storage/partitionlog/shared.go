@@ -31,8 +31,6 @@ type Shared struct {
 	repairProgress atomic.Int64
 	verifications  verifications
 
-	holesAllowed atomic.Pointer[func() bool]
-
 	mu      sync.Mutex
 	logs    map[wal.GroupID]*Log
 	pending map[wal.GroupID]bool // logs that have work for the sorter

@@ -28,10 +28,9 @@ type Recopy struct {
 	damaged *Log // nil if it cannot be opened
 	log     *Log // nil until the first header
 
-	compacted  protocol.Offset // the least among the senders of the batches in log
-	sender     protocol.Offset // the compacted offset of the present sender
-	unanswered int             // requests since the last chunk
-	furthest   int64           // see Shared.noteProgress
+	compacted protocol.Offset // the least among the senders of the batches in log
+	sender    protocol.Offset // the compacted offset of the present sender
+	furthest  int64           // see Shared.noteProgress
 }
 
 // NewRecopy returns a Recopy for a log that Open cannot open with the same arguments.
@@ -66,15 +65,9 @@ func (r *Recopy) Progress() (end protocol.Offset, size int64) {
 	return r.log.View().End(), r.log.View().Size()
 }
 
-// Release 0.3.0 refuses a request of version 2. So of every requestCycle requests without an answer, only the
-// first newRequests have that version. The cycle is a prime, so that each sender gets both versions.
-const requestCycle, newRequests = 7, 3
-
 // Have returns the argument for the OpenSnapshot of the next sender.
 func (r *Recopy) Have() []byte {
 	h := r.have()
-	h.recopy = r.unanswered%requestCycle < newRequests
-	r.unanswered++
 	return h.encode()
 }
 
@@ -96,7 +89,6 @@ func encodeCompacted(offset protocol.Offset) []byte {
 
 // Restore is like Log.Restore. After any error a new transfer may follow.
 func (r *Recopy) Restore(chunk []byte, first bool) error {
-	r.unanswered = 0
 	return r.checked(r.restore(chunk, first))
 }
 

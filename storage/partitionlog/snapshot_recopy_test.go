@@ -3,7 +3,6 @@ package partitionlog
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -74,17 +73,6 @@ func TestRecopyContinuesPastAPurgeOnlyIfItMissesNoDeletion(t *testing.T) {
 		state, err := r.Finish(1)
 		must(t, err)
 		wantSame(t, openLog(t, fs.DurableClone(), compactConfig(), state, Boot), senders[1])
-	}
-}
-
-func TestRecopyFallsBackToTheRequestOfOlderReleases(t *testing.T) {
-	l := openLog(t, newMem(t), compactConfig(), nil, Boot)
-	r := BeginRecopy(l)
-	for range newRequests {
-		r.Have()
-	}
-	if got := r.Have(); !slices.Equal(got, l.Have()) {
-		t.Errorf("got %x, want %x", got, l.Have())
 	}
 }
 

@@ -127,6 +127,9 @@ func (x *referenceReader) open(name string) error {
 	return nil
 }
 
+// versionWithoutKeeper is the last file version of programs that reuse every file that no replay needs.
+const versionWithoutKeeper = 2
+
 // migrate starts the first file of this process. A log of version 2 keeps that version until its references
 // are inlined, so that the earlier program can still open it if that fails, for example on a full disk.
 func (w *WAL) migrate() error {

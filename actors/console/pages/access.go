@@ -118,8 +118,7 @@ func (v *pageRequest) everyPerson() ([]*person, error) {
 		p := of(access.NameOf(one.Principal))
 		p.Rules = append(p.Rules, one)
 	}
-	// Listing the ACLs has needed the same permission as listing members. These come from this node, because
-	// during an upgrade a request could reach a node that knows no roles.
+	// Listing the ACLs has needed the same permission as listing members.
 	if !v.securityMode().NoRules {
 		for one := range v.host.Env.Image().ACLs().Members() {
 			user, role := of(access.NameOf(one.Principal)), of(acl.GroupPrefix+one.Group)

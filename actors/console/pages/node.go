@@ -8,7 +8,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 func addNodePages() {
@@ -69,8 +68,6 @@ func showNodeConfig(v *pageRequest) (any, error) {
 	switch {
 	case isForbidden(err):
 		return nil, err
-	case nodeapi.LacksRoute(err):
-		return nil, fmt.Errorf("node %d runs an older version, which does not report its configuration", node.ID)
 	case err != nil:
 		return nil, silent
 	}

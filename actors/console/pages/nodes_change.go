@@ -207,9 +207,7 @@ func removeNode(v *pageRequest) (flash, to string, err error) {
 	case changed.Stored:
 		return fmt.Sprintf("Node %d is being removed.", node.ID), "", nil
 	case changed.UnderWay:
-		return "", "", misuse("The removal is not stored, because a node runs an older version or the controller "+
-			"does not answer. Repeat it until the node has left, as chronik-server cluster remove-node %d does.",
-			node.ID)
+		return "", "", misuse("The removal is not stored, because the controller does not answer. Repeat it.")
 	}
 	return answered(changed), "", nil
 }

@@ -53,7 +53,7 @@ func showOverview(v *pageRequest) (any, error) {
 		func() { recent = v.events(events.Query{Limit: 5 * maxEvents}) },
 		func() { o.Clients, _ = v.clients(admin.Optional(v.ctx), &own) }, // An error shows as a dash.
 	)
-	o.Problems, o.Missing = v.problemTracker.track(alarmsOf(&own, rows)), summary.Notes
+	o.Problems, o.Missing = v.problemTracker.track(own.Alarms), summary.Notes
 	topics := v.userTopics()
 	for _, partitions := range topics {
 		o.Topics, o.Partitions = o.Topics+1, o.Partitions+partitions

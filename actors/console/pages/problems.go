@@ -15,18 +15,6 @@ type problem struct {
 	Since   time.Time // This is when the console of this node first showed the alarm.
 }
 
-// alarmsOf returns the problems of the cluster. A node of an older version does not share its own, so the
-// overview shows them before it calls the cluster healthy.
-func alarmsOf(own *admin.Status, nodes []nodeRow) []admin.Alarm {
-	alarms := own.Alarms
-	for _, node := range nodes {
-		if len(alarms) == 0 && node.Status != nil {
-			alarms = admin.Alarm{}.For(node.Status.Problems...)
-		}
-	}
-	return alarms
-}
-
 func acknowledgeLosses(v *pageRequest) (flash, to string, err error) {
 	through, err := strconv.ParseUint(v.form.Get("through"), 10, 64)
 	if err != nil {

@@ -100,8 +100,7 @@ func (r *recordsShown) trackUndecoded(v *pageRequest, found search.Found) url.Va
 		r.Incomplete = fmt.Sprintf("some records could not be decoded, such as offset %d of partition %d",
 			at.offset, at.partition)
 	} else if next.Has(undecodedParameter) {
-		r.Incomplete = "a node has not decoded its records, because it runs an older version or does not use " +
-			"the same schema registry"
+		r.Incomplete = "a node has not decoded its records, because it does not use the same schema registry"
 	}
 	return next
 }

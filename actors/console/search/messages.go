@@ -48,14 +48,14 @@ type Found struct {
 	Wait  int64  `json:"wait,omitempty"` // The throttle time of the user's quota, in milliseconds.
 	Err   error  `json:"-"`
 
-	// Decodes confirms that the node has used Query.Registry. Older versions ignore that field.
+	// Decodes confirms that the node has used Query.Registry.
 	Decodes bool `json:"decodes,omitempty"`
 	// Uncommitted confirms Query.Uncommitted in the same way.
 	Uncommitted bool `json:"uncommitted,omitempty"`
 	// Undecoded is the first record that might have matched if it could have been decoded, or nil.
 	Undecoded *Undecoded `json:"undecoded,omitempty"`
 
-	// Evaluates confirms that the node has applied Query.Where and Query.Columns. Older versions ignore them.
+	// Evaluates confirms that the node has applied Query.Where and Query.Columns.
 	Evaluates bool `json:"evaluates,omitempty"`
 	// Unevaluated is the first record for which Query.Where has failed, or nil.
 	Unevaluated *Undecoded `json:"unevaluated,omitempty"`

@@ -20,8 +20,7 @@ const (
 	HistoryCall  = 5
 )
 
-// A call has the newer version only if the person has groups. A node that knows no groups then refuses the
-// call, and does not act without the DENY rules for those groups.
+// A call has the newer version only if the person has groups.
 const (
 	versionWithoutGroups = 1
 	callVersion          = 2
@@ -96,11 +95,10 @@ func readGroups(r *bytereader.Reader) acl.Groups {
 func NewMethod[Q, R any](request link.Codec[Q], response link.Codec[R]) link.Method[Q, R] {
 	return link.Method[Q, R]{
 		Service: link.ServiceConsole, Timeout: responseTimeout, Request: request, Response: response,
-		TooOld: link.RefusedWith("the call of a console has version"),
 	}
 }
 
-// CallPeer sends a request as the Body of call, and waits for the response. The error may wrap ErrNodeTooOld.
+// CallPeer sends a request as the Body of call, and waits for the response.
 func CallPeer[Q, R any](
 	ctx context.Context, links link.Links, node int32, call Call, method link.Method[Q, R], request Q,
 ) (R, error) {
@@ -109,9 +107,5 @@ func CallPeer[Q, R any](
 		call.Body, err = encode(request)
 		return call.encode(), err
 	}
-	response, err := method.Call(ctx, links, node, request)
-	if errors.Is(err, link.ErrTooOld) {
-		err = fmt.Errorf("node %d %w", node, ErrNodeTooOld)
-	}
-	return response, err
+	return method.Call(ctx, links, node, request)
 }

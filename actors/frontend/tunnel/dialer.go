@@ -51,7 +51,7 @@ func (d Dialer) Dial(ctx context.Context, who Client, address string) (net.Conn,
 		if err = d.tunnel(ctx, who, node, theirs); errors.Is(err, link.ErrNoTunnels) {
 			one := &relay{socket: theirs, node: node, links: d.Links, who: who, number: kit.Random.Uint64()}
 			go one.run()
-			return relayedConn{Conn: ours, relay: one}, nil
+			return ours, nil
 		}
 	}
 	if err != nil {

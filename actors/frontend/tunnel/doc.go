@@ -28,11 +28,10 @@
 // The embedding program is served once the node serves. The console is served earlier too, because it has to
 // show a node that cannot finish its start. A controlled shutdown drains the connections.
 //
-// # Nodes without tunnels
+// # Transports without tunnels
 //
-// For a peer whose build has no tunnels, a relay sends each request as a link.Call to link.ServiceConsole,
-// one at a time. Such a peer reaches this node in the same way. All relayed connections count as those of the
-// console.
+// A link.Transport has no tunnels. Over one, a relay sends each request as a link.Call to
+// link.ServiceConsole, one at a time. All relayed connections count as those of the console.
 //
 // # Wire format between nodes
 //

@@ -3,11 +3,9 @@ package tunnel
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"net"
-	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -19,26 +17,8 @@ const (
 	responseTimeout = 40 * time.Second
 )
 
-// ErrNodeTooOld says that a node cannot act for a person with groups.
-var ErrNodeTooOld = errors.New("must be upgraded before it can serve people with groups from single sign-on")
-
 // relayMethod carries the frames of a Kafka request and its response.
 var relayMethod = NewMethod(link.Bytes, link.Bytes)
-
-// relayedConn is the client's end of a relay. It reports ErrNodeTooOld in place of a bare end of file, so
-// that the page names the cause.
-type relayedConn struct {
-	net.Conn
-	relay *relay
-}
-
-func (c relayedConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
-	if refusal := c.relay.refusal.Load(); err != nil && refusal != nil {
-		return n, *refusal
-	}
-	return n, err
-}
 
 // relay passes the requests of one connection on to a node that has no tunnels.
 type relay struct {
@@ -47,8 +27,6 @@ type relay struct {
 	links  link.Links
 	who    Client
 	number uint64
-
-	refusal atomic.Pointer[error] // is set before socket is closed, if the node is too old
 }
 
 // run ends when the client closes the connection, or when a request gets no answer: the client connects
@@ -68,9 +46,6 @@ func (r *relay) run() {
 		unwanted := requireAck(frame)
 		call := Call{Kind: kafkaCall, number: r.number, Who: r.who}
 		answer, err := CallPeer(context.Background(), r.links, r.node, call, relayMethod, frame)
-		if errors.Is(err, ErrNodeTooOld) {
-			r.refusal.Store(&err)
-		}
 		if err == nil && unwanted != nil && succeeded(unwanted, answer) {
 			continue
 		}

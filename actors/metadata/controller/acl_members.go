@@ -20,9 +20,6 @@ const MaxMembers = 100_000
 type AlterMembers acl.MemberChange
 
 func alterMembers(tail *image.Image, r AlterMembers) (*metadatapb.Command, error) {
-	if err := checkRolesFormat(tail, r); err != nil {
-		return nil, err
-	}
 	for _, one := range slices.Concat(r.Remove, r.Add, r.AddOrphaned) {
 		if err := one.Check(); err != nil {
 			return nil, err
@@ -52,11 +49,10 @@ func alterMembers(tail *image.Image, r AlterMembers) (*metadatapb.Command, error
 	}}, nil
 }
 
-// orphansMembers reports whether the removal of a credential deletes a user that has memberships. While an
-// older broker could not read the mark, the removal goes without it, since a revocation must never wait.
+// orphansMembers reports whether the removal of a credential deletes a user that has memberships.
 func orphansMembers(tail *image.Image, removed users.Key) bool {
 	return len(tail.ACLs().MembershipsOf(acl.UserPrefix+removed.User)) > 0 &&
-		!tail.Users().Without(removed).Has(removed.User) && tail.Reads(image.PolicyFormat)
+		!tail.Users().Without(removed).Has(removed.User)
 }
 
 // checkOrphanedMembers refuses to create a user again if the end of an orphaned membership would lift a DENY.
@@ -75,31 +71,4 @@ func checkOrphanedMembers(rules acl.Set, user string) error {
 		}
 	}
 	return nil
-}
-
-// checkRolesFormat refuses a request that a broker of the cluster could not read, or would not enforce. Once
-// members are stored, an older broker cannot read the metadata at all, and must not hold up any change.
-func checkRolesFormat(i *image.Image, request any) error {
-	what := ""
-	switch r := request.(type) {
-	case AlterMembers:
-		if len(r.AddOrphaned) > 0 && !i.Reads(image.PolicyFormat) {
-			return refuse(protocol.UnsupportedVersion, "Roles of deleted users can be stored as soon as all "+
-				"brokers of the cluster run this version or a newer one.")
-		}
-		what = "Members of groups"
-	case CreateACLs:
-		if slices.ContainsFunc(r.ACLs, func(b acl.Binding) bool { return b.NeedsParsing() && !i.ACLs().Has(b) }) {
-			what = "ACLs for groups, for ranges and for addresses that are not in their shortest spelling"
-		}
-	case CreateToken:
-		if len(r.Token.Groups) > 0 {
-			what = "Delegation tokens of users with claimed groups"
-		}
-	}
-	if what == "" || i.Reads(image.RolesFormat) || i.ACLs().MemberCount() > 0 {
-		return nil
-	}
-	return refuse(protocol.UnsupportedVersion,
-		"%s can be stored as soon as all brokers of the cluster run this version or a newer one.", what)
 }

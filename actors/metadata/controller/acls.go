@@ -22,9 +22,6 @@ type DeleteACLs struct{ Filters []acl.Filter }
 
 // createACLs skips ACLs that exist already.
 func createACLs(tail *image.Image, r CreateACLs) (*metadatapb.Command, error) {
-	if err := checkRolesFormat(tail, r); err != nil {
-		return nil, err
-	}
 	current, added := tail.ACLs(), []acl.Binding(nil)
 	for _, one := range r.ACLs {
 		if err := one.Check(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -40,21 +41,15 @@ func (p *Planner) registerBroker(tail *image.Image, r RegisterBroker) (*metadata
 	if err := checkFeatureLevels(tail, r.Features); err != nil {
 		return nil, err
 	}
-	if !(&image.Broker{Features: r.Features}).Reads(tail.Format()) {
+	if !(&image.Broker{Features: r.Features}).Reads(max(tail.Format(), features.OldestFormat)) {
 		return nil, refuse(protocol.InvalidRegistration, "Broker %d runs an older version, which cannot read the "+
 			"metadata of this cluster: upgrade it.", r.ID)
-	}
-	if err := checkValidatesSchemas(tail, r.ID, r.Features); err != nil {
-		return nil, err
-	}
-	if err := checkKeepsPolicy(tail, r); err != nil {
-		return nil, err
 	}
 	register := registration(r)
 	command := &metadatapb.Command{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: register}}
 	if known == nil && (!tail.HasBrokers() || slices.Contains(tail.Founders(), r.ID)) {
-		// A cluster is new, and not upgraded, if its last initial voter registers and none has an older version.
-		if next, _ := tail.Apply(command); next.Reads(image.PlacementFormat) {
+		// A cluster is new, and not upgraded, if its last initial voter registers.
+		if next, _ := tail.Apply(command); next.AllRegistered() {
 			register.AutomaticMoves, command.Format = true, image.PlacementFormat
 		}
 	}

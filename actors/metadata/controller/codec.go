@@ -73,10 +73,6 @@ func encodeReassignment(request any) (*metadatapb.Question, bool) {
 		return &metadatapb.Question{Kind: &metadatapb.Question_ReassignPartition{
 			ReassignPartition: &metadatapb.ReassignPartitionRequest{Topic: r.Topic, Partition: r.Partition,
 				Brokers: r.Brokers, Cancel: r.Brokers == nil, AllowRfChange: r.AllowRFChange}}}, true
-	case ReassignPartitions:
-		return &metadatapb.Question{Kind: &metadatapb.Question_ReassignPartitions{
-			ReassignPartitions: &metadatapb.ReassignPartitions{
-				Id: r.ID[:], Partitions: encodeAssignments(r.Partitions)}}}, true
 	case ForceReconfigure:
 		return &metadatapb.Question{Kind: &metadatapb.Question_Succeed{Succeed: encodeForceReconfigure(r)}}, true
 	case AssignWitnesses:
@@ -161,10 +157,6 @@ func decodeReassignment(q *metadatapb.Question) (any, error) {
 		}
 		return ReassignPartition{Topic: r.GetTopic(), Partition: r.GetPartition(), Brokers: brokers,
 			AllowRFChange: r.GetAllowRfChange()}, nil
-	case *metadatapb.Question_ReassignPartitions:
-		r := k.ReassignPartitions
-		id, err := decodeID(r.GetId())
-		return ReassignPartitions{ID: id, Partitions: decodeAssignments(r.GetPartitions())}, err
 	case *metadatapb.Question_Succeed:
 		return decodeForceReconfigure(k.Succeed)
 	case *metadatapb.Question_SeatWitnesses:
@@ -180,7 +172,7 @@ func decodeReassignment(q *metadatapb.Question) (any, error) {
 		return r, err
 	case *metadatapb.Question_Drain:
 		return Drain{
-			Broker: k.Drain.GetBroker(), FewerReplicas: k.Drain.GetForce() || k.Drain.GetFewer(),
+			Broker: k.Drain.GetBroker(), FewerReplicas: k.Drain.GetFewer(),
 			ForceAfter: time.Duration(k.Drain.GetForceAfterMs()) * time.Millisecond,
 		}, nil
 	case *metadatapb.Question_CancelDrain:

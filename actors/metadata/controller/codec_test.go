@@ -34,13 +34,12 @@ func requests() []any {
 		controller.ReassignPartition{Topic: "a", Partition: 2, Brokers: []int32{1}, AllowRFChange: true},
 		controller.ReassignPartition{Topic: "a", Partition: 2},
 		controller.ReassignPartition{Topic: "a", Partition: 2, Brokers: []int32{}},
-		controller.ReassignPartitions{ID: id, Partitions: []controller.Assignment{{Partition: 1, Brokers: []int32{1}}}},
 		controller.ForceReconfigure{ID: id, Version: 8, Partitions: []controller.Reconfiguration{
 			{Partition: 1, Group: 7, Lost: []image.ReplicaID{2 << 32}},
 			{Partition: 2, Group: 8, NewGroup: true, Unclean: true, Seeds: []image.ReplicaID{1 << 32}, Unreachable: []int32{2}}}},
 		controller.CompleteReassignment{ID: id, Partition: 3, Target: []image.ReplicaID{1 << 32, 2 << 32}},
-		controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker},
-		controller.AssignWitnesses{ID: id, Avoid: 3, Left: []controller.LeftWitnesses{
+		controller.AssignWitnesses{ID: id},
+		controller.AssignWitnesses{ID: id, Left: []controller.LeftWitnesses{
 			{Partition: 2, Replicas: []image.ReplicaID{1<<63 | 3<<32}},
 			{Partition: 3, Replicas: []image.ReplicaID{1<<63 | 3<<32}, Failed: true}}},
 		controller.CancelDrain{Broker: 0},
@@ -128,9 +127,8 @@ func TestEventsTravel(t *testing.T) {
 	}
 	events = append(events, w.complete("b", 0), w.do(controller.DeleteTopic{ID: w.tail.Topic("a").ID}),
 		image.PlacementAltered{},
-		image.ReassignmentsPlanned{Partitions: 4}, image.FeaturesUpdated{Levels: map[string]int32{"f": 2, "g": 0}},
+		image.FeaturesUpdated{Levels: map[string]int32{"f": 2, "g": 0}},
 		image.MembersAltered{Add: aliceInOps}, image.ClusterFormed{ClusterID: "c"}, nil)
-	w.upgraded(1, 2, 3, 4)
 	events = append(events, w.do(controller.AlterCredential{Key: alice, Credential: &aPassword}),
 		w.do(controller.AlterCredential{Key: alice}),
 		w.do(controller.AlterQuota{Parts: []quotas.Part{{Type: quotas.User}},
@@ -178,10 +176,6 @@ func FuzzQuestion(f *testing.F) {
 		}
 		request, err := controller.DecodeRequest(question)
 		if err != nil {
-			return
-		}
-		if controller.IsPlan(w.tail, request) {
-			w.planner.Moves(w.tail, request)
 			return
 		}
 		if _, again := controller.EncodeRequest(request); !again {

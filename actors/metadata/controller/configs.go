@@ -74,17 +74,12 @@ func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Con
 	}
 	if !kafkaconfig.IsTiered(next) {
 		delete(next, kafkaconfig.RemoteRestored)
-	} else if !kafkaconfig.IsTiered(has) && !tail.Reads(image.RemoteFormat) {
-		return refuse(protocol.InvalidConfig, "Topics can have tiered storage as soon as all brokers of the "+
-			"cluster run this version or a newer one.")
 	}
-	if err := checkProtection(tail, has, next); err != nil {
-		return err
+	validates := kafkaconfig.SchemaValidationOf(next).Enabled() && !kafkaconfig.SchemaValidationOf(has).Enabled()
+	if validates && image.IsInternal(name) {
+		return refuse(protocol.InvalidConfig, "The internal topic %s cannot have schema validation.", name)
 	}
-	if err := checkLeaderRacks(tail, has, next); err != nil {
-		return err
-	}
-	return checkSchemaValidation(tail, name, has, next)
+	return nil
 }
 
 // checkBroker validates the dynamic configs next that would replace has, for all brokers or for one.
@@ -92,11 +87,12 @@ func checkBroker(tail *image.Image, allBrokers bool, has, next image.Configs) er
 	if err := kafkaconfig.ValidateBroker(next, has); err != nil {
 		return err
 	}
-	if !allBrokers && setsLeaderRacks(has, next) {
+	before, had := has[kafkaconfig.LeaderRacks]
+	if after, set := next[kafkaconfig.LeaderRacks]; !allBrokers && set && (!had || after != before) {
 		return refuse(protocol.InvalidConfig, "The config %s cannot be set for a single broker. Set it for all "+
 			"brokers, or for a topic.", kafkaconfig.LeaderRacks)
 	}
-	return checkLeaderRacks(tail, has, next)
+	return nil
 }
 
 // keepRestoreState protects the configs that a restore sets when it creates a topic. With another
@@ -132,10 +128,6 @@ func resourceOf(tail *image.Image, r AlterConfig) (resource, error) {
 		return resource{group: r.Group, table: kafkaconfig.Group, current: tail.GroupConfigs(r.Group)}, nil
 	}
 	if r.ClientMetrics != "" {
-		if !tail.Reads(image.ClientMetricsFormat) {
-			return resource{}, refuse(protocol.UnsupportedVersion, "Client metrics can be configured as soon as all "+
-				"brokers of the cluster run this version or a newer one.")
-		}
 		current, _ := tail.ClientMetrics().Get(r.ClientMetrics)
 		// Kafka does not know which of these configs are lists, so nothing can be appended to them.
 		return resource{clientMetrics: r.ClientMetrics, table: new(kafkaconfig.Table), current: current}, nil

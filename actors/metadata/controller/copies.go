@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
-	"github.com/chronik-go/chronik/protocol"
 )
 
 // takeOriginal removes kafkaconfig.CopyOf from a request, and returns its value. It returns nil unless the
@@ -14,10 +13,6 @@ func takeOriginal(tail *image.Image, r *CreateTopic) (*kafkaconfig.Original, err
 	value := r.Configs[kafkaconfig.CopyOf]
 	if value == nil {
 		return nil, nil
-	}
-	if !tail.Reads(image.PolicyFormat) {
-		return nil, refuse(protocol.InvalidConfig, "Topics can be copied as soon as all brokers of the cluster "+
-			"have joined and run this version or a newer one.")
 	}
 	r.Configs = maps.Clone(r.Configs)
 	delete(r.Configs, kafkaconfig.CopyOf)

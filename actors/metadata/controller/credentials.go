@@ -44,9 +44,6 @@ func (p *Planner) alterCredential(tail *image.Image, r AlterCredential) (*metada
 			return nil, err
 		}
 	}
-	if err := checkAccessFormat(tail, "Users"); err != nil {
-		return nil, err
-	}
 	alter := credentialChange(r)
 	alter.OrphanMembers = r.Credential == nil && orphansMembers(tail, r.Key)
 	if len(tail.Secret()) == 0 {
@@ -66,17 +63,6 @@ func (p *Planner) generateSecret() ([]byte, error) {
 		return nil, fmt.Errorf("draw the secret of the cluster: %w", err)
 	}
 	return secret, nil
-}
-
-// checkAccessFormat rejects changes of users, quotas and delegation tokens while a broker runs a version
-// that does not know them. Once the cluster has its secret, the check always passes: such a version cannot
-// read the metadata at all, and by joining it must not block the revocation of a password.
-func checkAccessFormat(tail *image.Image, what string) error {
-	if tail.Reads(image.AccessFormat) || len(tail.Secret()) > 0 {
-		return nil
-	}
-	return refuse(protocol.UnsupportedVersion, "%s can be changed as soon as all brokers of the cluster run "+
-		"this version or a newer one.", what)
 }
 
 func credentialChange(r AlterCredential) *metadatapb.AlterCredential {

@@ -19,7 +19,6 @@ var (
 
 func TestPasswordsAreSetAndRemoved(t *testing.T) {
 	w := newWorld(t, 1, nil)
-	w.upgraded(1)
 	refused := func(what string, key users.Key, c *users.Credential, want protocol.Code) {
 		t.Helper()
 		_, err := w.planner.Plan(w.tail, controller.AlterCredential{Key: key, Credential: c})
@@ -51,15 +50,6 @@ func TestPasswordsAreSetAndRemoved(t *testing.T) {
 	w.do(controller.AlterCredential{Key: alice, Credential: &aPassword})
 	if len(secret) != 32 || string(w.tail.Secret()) != secret {
 		t.Errorf("the secret %x became %x", secret, w.tail.Secret())
-	}
-}
-
-func TestPasswordsWaitForTheLastUpgrade(t *testing.T) {
-	w := newWorld(t, 2, nil)
-	w.upgraded(1)
-	_, err := w.planner.Plan(w.tail, controller.AlterCredential{Key: alice, Credential: &aPassword})
-	if protocol.CodeOf(err) != protocol.UnsupportedVersion {
-		t.Errorf("got %v", err)
 	}
 }
 
@@ -99,18 +89,5 @@ func TestFirstUserMayDoEverything(t *testing.T) {
 	first.Credentials[users.SHA512] = users.Credential{}
 	if _, err := planner.Plan(image.New(), controller.FormCluster{ClusterID: "c", First: first}); err == nil {
 		t.Error("a user without a password")
-	}
-}
-
-// TestPasswordsCanBeTakenBackBesideAnOldBroker that joined when there were users already: it cannot read the
-// metadata anyhow.
-func TestPasswordsCanBeTakenBackBesideAnOldBroker(t *testing.T) {
-	w := newWorld(t, 1, nil)
-	w.upgraded(1)
-	w.do(controller.AlterCredential{Key: alice, Credential: &aPassword})
-	w.do(controller.RegisterBroker{ID: 2, Directory: [16]byte{2}})
-	w.do(controller.AlterCredential{Key: alice})
-	if w.tail.Users().Len() != 0 {
-		t.Error("alice still has a password")
 	}
 }

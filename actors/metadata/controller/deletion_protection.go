@@ -39,12 +39,3 @@ func keepProtection(has image.Configs, next map[string]string, r AlterConfig) {
 		next[kafkaconfig.ProtectionKept] = "true"
 	}
 }
-
-// checkProtection refuses to protect a topic while a broker that would delete it can become the controller.
-func checkProtection(tail *image.Image, has, next image.Configs) error {
-	if kafkaconfig.IsProtected(next) && !kafkaconfig.IsProtected(has) && !tail.Reads(image.PolicyFormat) {
-		return refuse(protocol.InvalidConfig, "Topics can be protected against deletion as soon as all brokers of "+
-			"the cluster run this version or a newer one.")
-	}
-	return nil
-}

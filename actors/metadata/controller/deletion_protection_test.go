@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -14,21 +13,13 @@ func TestAProtectedTopicIsNotDeleted(t *testing.T) {
 	set := func(name, value string) controller.AlterConfig {
 		return controller.AlterConfig{Topic: "a", Replace: true, Changes: []controller.Change{{Name: name, Operation: controller.Set, Value: value}}}
 	}
-	w, older := newWorld(t, 2, nil), controller.RegisterBroker{ID: 2, Directory: [16]byte{2}, Features: features.Registered()}
-	older.Features[features.Format] = features.Range{Min: 1, Max: image.PolicyFormat - 1}
-	w.upgraded(1)
-	w.do(older)
+	w := newWorld(t, 2, nil)
 	w.do(controller.CreateTopic{Name: "a", Partitions: 1, ReplicationFactor: 1})
-	w.refuses(set(kafkaconfig.DeletionProtection, "true"), protocol.InvalidConfig,
-		"Topics can be protected against deletion as soon as all brokers of the cluster run this version or a newer one.")
-	w.upgraded(2)
 	w.do(set(kafkaconfig.DeletionProtection, " TRUE"))
 	w.do(set(kafkaconfig.RetentionMillis, "1000"))
 	for _, request := range []controller.DeleteTopic{{Name: "a"}, {ID: w.tail.Topic("a").ID}} {
 		w.refuses(request, protocol.PolicyViolation, "Topic a is protected against deletion. Set its config deletion.protection to false first.")
 	}
-	w.refuses(older, protocol.InvalidRegistration,
-		"Broker 2 runs an older version, which cannot read the metadata of this cluster: upgrade it.")
 	w.do(set(kafkaconfig.DeletionProtection, "false"))
 	w.do(controller.DeleteTopic{Name: "a"})
 }

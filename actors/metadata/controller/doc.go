@@ -15,7 +15,6 @@
 //	UnregisterBroker      UnregisterBroker       image.BrokerUnregistered
 //	ExpectBroker          ExpectBroker           image.BrokerExpected
 //	ReassignPartition     ReassignPartitions     image.PartitionsReassigned
-//	ReassignPartitions    ReassignPartitions     image.PartitionsReassigned
 //	ForceReconfigure      ReassignPartitions     image.PartitionsReassigned
 //	CompleteReassignment  CompleteReassignment   image.ReassignmentCompleted
 //	AssignWitnesses       SeatWitnesses          image.PartitionsReassigned
@@ -39,10 +38,10 @@
 //	SweepTokens           AlterTokens            image.TokensAltered
 //	FormCluster           FormCluster            image.ClusterFormed
 //
-// Package placement chooses the brokers of replicas. An intent that older brokers cannot store expands to
-// ReassignPartitions: see Planner.Moves. For unclean recovery, quorum_loss.go plans a ForceReconfigure and
-// unclean_recovery.go validates it. The controller neither elects partition leaders nor shrinks the ISR; each
-// partition's Raft group does both.
+// Package placement chooses the brokers of replicas. For unclean recovery, quorum_loss.go plans a
+// ForceReconfigure and unclean_recovery.go validates it. The controller neither elects partition leaders nor
+// shrinks the ISR; each partition's Raft group does both. formats.go says which commands raise the format of
+// the metadata, and so have to wait for the end of a rolling upgrade.
 //
 // The system topics are guarded against deletion, more partitions and harmful configs: see GuardOf.
 //

@@ -15,8 +15,6 @@ import (
 
 // Drain starts the removal of a broker. The options are those of image.Lifecycle, and replace the options of
 // an earlier Drain.
-//
-// While a broker runs an older version, the request is only checked: see metadata.DrainRequested.
 type Drain struct {
 	Broker        int32
 	FewerReplicas bool
@@ -48,9 +46,6 @@ type Rebalance struct{ KeepManual bool }
 
 // planPlacement plans the intents of operators and the requests of the reconciler.
 func (p *Planner) planPlacement(tail *image.Image, request any) (Plan, error) {
-	if err := checkPlacementFormat(tail, request); err != nil {
-		return Plan{}, err
-	}
 	switch r := request.(type) {
 	case Drain:
 		return p.drain(tail, r)
@@ -82,7 +77,7 @@ func (p *Planner) planPlacement(tail *image.Image, request any) (Plan, error) {
 
 func alterPlacement(tail *image.Image, change *metadatapb.AlterPlacement) (Plan, error) {
 	command := &metadatapb.Command{Kind: &metadatapb.Command_AlterPlacement{AlterPlacement: change}}
-	return finish(tail, command, requirePlacement(tail, "This change"), false)
+	return finish(tail, command, nil, false)
 }
 
 func errNotRegistered(broker int32) error {
@@ -146,9 +141,6 @@ func (p *Planner) drain(tail *image.Image, r Drain) (Plan, error) {
 		if err := p.checkDrain(tail, r); err != nil {
 			return Plan{}, err
 		}
-	}
-	if !tail.Reads(image.PlacementFormat) {
-		return Plan{Next: tail, Event: image.ReassignmentsPlanned{}}, nil // an event that old brokers can decode
 	}
 	return setLifecycle(tail, broker, next)
 }

@@ -20,51 +20,32 @@ func (w *world) fails(request any, code protocol.Code) {
 }
 
 func TestOnlyANewClusterHasAutomaticMovesOn(t *testing.T) {
-	for name, second := range map[string]features.Ranges{"new": features.Registered(), "upgraded": nil} {
+	for _, isNew := range []bool{true, false} {
 		w := newWorld(t, 0, nil)
 		w.tail = image.New()
 		w.do(controller.FormCluster{ClusterID: "c", Founders: []int32{1, 2}})
-		w.do(controller.RegisterBroker{ID: 1, Features: features.Registered()})
-		w.do(controller.RegisterBroker{ID: 2, Features: second})
-		w.upgrade()
-		w.do(controller.RegisterBroker{ID: 3, Empty: true, Features: features.Registered()})
-		if on := w.tail.AutomaticMoves() == image.MovesOn; on != (name == "new") {
-			t.Errorf("%s cluster: automatic moves %v", name, on)
+		for _, id := range []int32{1, 2} {
+			if !isNew {
+				w.registeredBefore(id, 5)
+			}
+		}
+		for id := range int32(3) {
+			w.do(controller.RegisterBroker{ID: id + 1, Directory: [16]byte{byte(id + 1)}, Empty: id == 2, Features: features.Registered()})
+		}
+		if on := w.tail.AutomaticMoves() == image.MovesOn; on != isNew {
+			t.Errorf("new: %v, automatic moves: %v", isNew, on)
 		}
 	}
 }
 
-func TestNothingNewIsStoredUntilTheLastUpgrade(t *testing.T) {
-	w := newWorld(t, 4, nil)
-	w.upgraded(1, 2, 3)
-	w.do(onBrokers("a", 1, 2, 3))
-	w.do(reassign("a", 0, 3, 2, 1))
-	w.do(controller.Drain{Broker: 1})
-	w.drain(controller.Drain{Broker: 1})
-	w.fails(controller.SetMaintenance{Broker: 1, On: true}, protocol.UnsupportedVersion)
-	w.fails(controller.SetAutomaticMoves{On: true}, protocol.UnsupportedVersion)
-	p := w.tail.Topic("a").Partitions[0]
-	if !p.Reassigning() || p.Epoch != 0 || p.Pinned || p.Reason != 0 || w.tail.Format() != 0 || w.tail.StateOf(1) != image.Active {
-		t.Fatalf("format %d, %+v", w.tail.Format(), p)
-	}
-	old := controller.RegisterBroker{ID: 4, Directory: [16]byte{4}}
-	w.upgraded(4)
-	w.do(old) // it can still go back
-	w.upgraded(4)
-	w.do(controller.SetAutomaticMoves{On: true})
-	w.fails(old, protocol.InvalidRegistration)
-}
-
 func TestDesiredStateSurvivesSnapshotsAndRegistrations(t *testing.T) {
 	w := newWorld(t, 4, nil)
-	w.upgrade()
 	w.do(onBrokers("a", 1, 2, 3))
 	drain := controller.Drain{Broker: 1, FewerReplicas: true, ForceAfter: time.Second}
 	w.do(drain)
 	w.drain(drain)
 	w.do(controller.SetAutomaticMoves{})
 	w.do(controller.Rebalance{KeepManual: true})
-	w.upgrade()
 	restored, err := image.FromSnapshot(w.tail.Snapshot())
 	if err != nil {
 		t.Fatal(err)
@@ -85,15 +66,13 @@ func TestStaleRequestsOfTheReconcilerAreRefused(t *testing.T) {
 		controller.UnregisterBroker{ID: 4},
 	} {
 		w := newWorld(t, 4, nil)
-		w.upgrade()
 		w.do(onBrokers("a", 1, 2, 3))
 		w.do(drain)
-		planned := w.plan(drain, placement.Replicas)[0]
+		planned := w.plan(placement.Replicas)[0]
 		w.do(change)
 		w.fails(controller.MoveReplicas(planned), protocol.InvalidUpdateVersion)
 	}
 	w := newWorld(t, 2, nil)
-	w.upgrade()
 	w.fails(controller.UnregisterBroker{ID: 1, IfDraining: true}, protocol.InvalidRequest)
 	ended := controller.RecordFindings{PlacementVersion: w.tail.PlacementVersion()}
 	w.do(controller.Rebalance{})
@@ -102,7 +81,6 @@ func TestStaleRequestsOfTheReconcilerAreRefused(t *testing.T) {
 
 func TestDrainingBrokerGetsNothingNew(t *testing.T) {
 	w := newWorld(t, 4, nil)
-	w.upgrade()
 	w.do(controller.Drain{Broker: 4})
 	w.do(sized("a", 12, 2))
 	for _, p := range w.tail.Topic("a").Partitions {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
@@ -39,7 +38,6 @@ func (w *world) lose(dead ...int32) (refounded []image.Refounded) {
 	w.t.Helper()
 	alive := func(id int32) bool { return !slices.Contains(dead, id) }
 	w.planner = w.planner.In(controller.Cluster{Alive: alive})
-	w.upgrade()
 	leaves, before := dead[len(dead)-1], w.tail // the groups have not heard of what follows
 	w.drain(controller.Drain{Broker: leaves, FewerReplicas: true}, dead...)
 	for topic := range w.tail.Topics() {
@@ -60,13 +58,4 @@ func (w *world) lose(dead ...int32) (refounded []image.Refounded) {
 		refounded = append(refounded, w.do(request).(image.PartitionsReassigned).Refounded...)
 	}
 	return refounded
-}
-
-// upgrade has all brokers read the newest format of the metadata.
-func (w *world) upgrade() {
-	for _, broker := range w.tail.Brokers() {
-		w.do(controller.RegisterBroker{
-			ID: broker.ID, Directory: broker.Directory, Rack: broker.Rack, Features: features.Registered(),
-		})
-	}
 }

@@ -2,11 +2,9 @@ package controller
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
-	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -37,9 +35,6 @@ func SetCopy(topic string, state image.Copy, more ...Change) AlterConfig {
 
 // checkMirrors validates the changes of the mirrors, and gives the changed ones their version.
 func checkMirrors(tail *image.Image, next map[string]string, changes []Change) error {
-	if err := requireReaders(tail, image.MirrorFormat, "Mirroring"); err != nil {
-		return err
-	}
 	if len(next) > MaxMirrors {
 		return refuse(protocol.PolicyViolation, "There would be more than %d mirrors.", MaxMirrors)
 	}
@@ -82,9 +77,6 @@ func changeCopy(tail *image.Image, before *image.Copy, next map[string]string, w
 		return errChangedMeanwhile
 	case state.Phase == image.Writable:
 		return nil
-	case before == nil && !tail.Reads(image.MirrorFormat):
-		return refuse(protocol.InvalidConfig, "Topics can be copied as soon as all brokers of the cluster "+
-			"have joined and run this version or a newer one.")
 	}
 	// A node that has lagged must not add a topic to a mirror that was failed over or removed.
 	if state.Follows() && !before.Follows() {
@@ -116,20 +108,4 @@ func wantedCopy(changes []Change) *string {
 		}
 	}
 	return nil
-}
-
-// requireMirrorFormat marks the first command after which an older version would let producers write to a
-// copy, or fail on the commands of its partitions.
-func requireMirrorFormat(tail *image.Image, command *metadatapb.Command) {
-	alter := command.GetAlterConfig()
-	configs := alter.GetSet()
-	if created := command.GetCreateTopic(); created != nil {
-		configs = created.GetConfigs()
-	}
-	_, copies := configs[image.CopyConfig]
-	mirrors := alter.GetResource() == metadatapb.Resource_RESOURCE_BROKER &&
-		alter.GetName() == strconv.Itoa(int(image.MirrorBroker))
-	if (copies || mirrors) && tail.Format() < image.MirrorFormat {
-		command.Format = image.MirrorFormat
-	}
 }

@@ -61,7 +61,7 @@ func (r Moves) current(tail *image.Image) (moves []placement.Move) {
 	for _, move := range r.Moves {
 		now, found := topic.Partition(move.Partition.Index)
 		then := move.Partition
-		// The epoch does not change when a reassignment completes, nor while a broker runs an older version.
+		// The epoch does not change when a reassignment completes.
 		if found && now.Epoch == then.Epoch && now.Group == then.Group && now.Witness == then.Witness &&
 			slices.Equal(now.Replicas, then.Replicas) && slices.Equal(now.Removing, then.Removing) &&
 			len(registeredOf(tail, move.To)) == len(move.To) {
@@ -72,7 +72,7 @@ func (r Moves) current(tail *image.Image) (moves []placement.Move) {
 }
 
 func moveReplicas(tail *image.Image, r Moves) (Plan, error) {
-	change, storesReason := &metadatapb.ReassignPartitions{Id: r.ID[:]}, tail.Reads(image.PlacementFormat)
+	change := &metadatapb.ReassignPartitions{Id: r.ID[:]}
 	for _, move := range r.current(tail) {
 		one := &metadatapb.Reassignment{Partition: move.Partition.Index, Brokers: move.To}
 		if move.Kind == placement.Renewal {
@@ -81,7 +81,7 @@ func moveReplicas(tail *image.Image, r Moves) (Plan, error) {
 			if one = reconfiguration(tail, *move.Partition, renewal); one == nil {
 				continue
 			}
-		} else if storesReason {
+		} else {
 			one.Reason = uint32(move.Reason)
 		}
 		change.Partitions = append(change.Partitions, one)
@@ -102,7 +102,7 @@ func moveWitnesses(tail *image.Image, r Moves) (Plan, error) {
 		}
 		change.Seats = append(change.Seats, one)
 	}
-	if len(change.Seats) == 0 || !WitnessesAllowed(tail) {
+	if len(change.Seats) == 0 {
 		return Plan{}, errStalePlan
 	}
 	kind := &metadatapb.Command_SeatWitnesses{SeatWitnesses: change}

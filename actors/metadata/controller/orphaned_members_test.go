@@ -1,7 +1,6 @@
 package controller_test
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -9,7 +8,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -42,7 +40,6 @@ func TestAUserThatIsCreatedAgainInheritsNoRole(t *testing.T) {
 		"granted before a restore":          {[]any{grantOps, restore, setAlice}, true},
 	} {
 		w := newWorld(t, 1, nil)
-		w.upgraded(1)
 		for _, request := range c.requests {
 			w.do(request)
 			var err error
@@ -61,7 +58,6 @@ func TestCreatingAUserAgainLiftsNoDENY(t *testing.T) {
 	deny.Principal, deny.Permission = "Group:ops", kmsg.ACLPermissionTypeDeny
 	for _, decision := range []any{grantOps, controller.AlterMembers{Remove: aliceInOps}} {
 		w := newWorld(t, 1, nil)
-		w.upgraded(1)
 		for _, request := range []any{controller.CreateACLs{ACLs: []acl.Binding{deny}}, setAlice, grantOps, deleteAlice} {
 			w.do(request)
 		}
@@ -70,21 +66,5 @@ func TestCreatingAUserAgainLiftsNoDENY(t *testing.T) {
 		}
 		w.do(decision)
 		w.do(setAlice)
-	}
-}
-
-func TestMarksWaitForTheLastUpgrade(t *testing.T) {
-	for format, want := range map[int32]bool{image.PolicyFormat - 1: false, image.PolicyFormat: true} {
-		w, supported := newWorld(t, 1, nil), features.Registered()
-		supported[features.Format] = features.Range{Min: 1, Max: format}
-		w.do(controller.RegisterBroker{ID: 1, Directory: [16]byte{1}, Features: supported})
-		create := controller.CreateTopic{Name: image.ImportTopic, Partitions: 1, ReplicationFactor: 1}
-		for _, request := range []any{setAlice, grantOps, deleteAlice, create} {
-			w.do(request)
-		}
-		marks := []bool{w.tail.ACLs().IsOrphaned(aliceInOps[0]), image.HasGuardMark(w.tail.Topic(create.Name).ID)}
-		if slices.Contains(marks, !want) {
-			t.Errorf("format %d: got the marks %v, want %t", format, marks, want)
-		}
 	}
 }

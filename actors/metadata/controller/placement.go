@@ -145,7 +145,7 @@ func checkNotDraining(tail *image.Image, brokers, held []int32) error {
 // manualPartition returns a new partition on the brokers that a client has chosen.
 func manualPartition(tail *image.Image, brokers []int32, replicas int) (*metadatapb.Assignment, error) {
 	err := cmp.Or(checkAssignment(tail, brokers, replicas), checkNotDraining(tail, brokers, nil))
-	return &metadatapb.Assignment{Brokers: brokers, Pinned: tail.Reads(image.PlacementFormat)}, err
+	return &metadatapb.Assignment{Brokers: brokers, Pinned: true}, err
 }
 
 // ring returns the brokers that can take new partitions.

@@ -115,9 +115,6 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 			return finish(tail, command, err, false)
 		}
 		return p.finishWithinCapacity(tail, command, err, false)
-	case ReassignPartitions:
-		command, err := reassignPartitions(tail, r)
-		return finish(tail, command, err, false)
 	case ForceReconfigure:
 		return p.forceReconfigure(tail, r)
 	case CompleteReassignment:
@@ -170,13 +167,12 @@ func (p *Planner) planAccess(tail *image.Image, request any) (Plan, error) {
 // finish applies the command to the tail. The checks before it must have refused every command that the image
 // rejects.
 func finish(tail *image.Image, command *metadatapb.Command, err error, validateOnly bool) (Plan, error) {
+	if err == nil {
+		err = raiseFormat(tail, command)
+	}
 	if err != nil {
 		return Plan{}, err
 	}
-	requireFormat(tail, command)
-	requirePolicyFormat(tail, command)
-	requireMirrorFormat(tail, command)
-	requireSalvageFormat(tail, command)
 	next, event := tail.Apply(command)
 	if rejected, is := event.(image.Rejected); is {
 		panic(fmt.Sprintf("BUG: got %v for a checked command, want none", rejected.Err))

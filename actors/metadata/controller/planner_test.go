@@ -28,7 +28,7 @@ func newWorld(t testing.TB, n int32, static map[string]string) *world {
 	w := &world{t: t, planner: planner, tail: image.New()}
 	w.do(controller.FormCluster{ClusterID: "c"})
 	for id := int32(1); id <= n; id++ {
-		w.do(controller.RegisterBroker{ID: id, Directory: [16]byte{byte(id)}, Rack: fmt.Sprint("rack-", id%2)})
+		w.do(controller.RegisterBroker{ID: id, Directory: [16]byte{byte(id)}, Rack: fmt.Sprint("rack-", id%2), Features: features.Registered()})
 	}
 	return w
 }
@@ -100,14 +100,9 @@ func TestTopicGetsTheBrokersDefaults(t *testing.T) {
 	}
 }
 
-// TestSecondOfTwoTopicsLosesBeforeAnythingIsApplied is why plans are made against the tail.
-func TestTopicGetsItsOldIDOnlyWhenAllBrokersKnowOfThat(t *testing.T) {
+func TestARestoredTopicGetsItsOldID(t *testing.T) {
 	w, r := newWorld(t, 1, nil), simple("orders")
 	r.ID = image.TopicID{1, 2, 3}
-	w.refuses(r, protocol.UnsupportedVersion, "Topics can be restored as soon as all brokers of the cluster run this version or a newer one.")
-	w.do(controller.RegisterBroker{
-		ID: 1, Directory: w.tail.Broker(1).Directory, Endpoints: w.tail.Broker(1).Endpoints, Features: features.Registered(),
-	})
 	if got := w.do(r).(image.TopicCreated).Topic.ID; got != r.ID {
 		t.Errorf("got the id %s, want %s", got, r.ID)
 	}
@@ -359,10 +354,10 @@ func TestBrokersAndProducerIDs(t *testing.T) {
 		"Broker ID 5 is not currently registered.",
 	)
 	w.do(controller.UnregisterBroker{ID: 1})
-	w.refuses(controller.RegisterBroker{ID: 1, Rack: "\xff"}, protocol.InvalidRegistration,
+	w.refuses(controller.RegisterBroker{ID: 1, Rack: "\xff", Features: features.Registered()}, protocol.InvalidRegistration,
 		`Broker 1 with rack "\xff" cannot be registered.`)
 	w.refuses(
-		controller.RegisterBroker{ID: 1, Endpoints: []image.Endpoint{{Host: "\xff"}}},
+		controller.RegisterBroker{ID: 1, Endpoints: []image.Endpoint{{Host: "\xff"}}, Features: features.Registered()},
 		protocol.InvalidRegistration,
 		`Broker 1 has the address "\xff", which is no text.`,
 	)

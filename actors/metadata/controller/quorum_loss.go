@@ -76,7 +76,10 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 			j.Waits = append(j.Waits, replicaIDOf(id).Broker())
 		}
 	case result.Salvaged && i.ForceRemoved == NoBroker:
-		i.planSalvage(&j.Reconfiguration, result)
+		if i.Stalled != 0 { // Otherwise the recovery has to wait.
+			j.NewGroup, j.Seeds, j.Unreachable = true, replicasOf(result.InitialVoters), i.unreachable()
+			j.Unclean, j.Salvaged, j.Skips = true, true, result.Skips
+		}
 	case !result.Lossless && !leaverHasReplica && !leaverIsDown:
 		// Recovery may lose records, and no operator has allowed that.
 		j.NeedsOperator = true
@@ -84,26 +87,10 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 		j.Waits = []int32{i.ForceRemoved}
 	default:
 		j.NewGroup, j.Seeds, j.Unreachable = true, replicasOf(result.InitialVoters), i.unreachable()
-		j.Unclean = !result.Lossless && i.Image.Reads(image.PolicyFormat) // An older controller refuses the field.
-		j.Salvaged = result.Salvaged && i.Image.Reads(image.SalvageFormat)
-		j.Skips = i.skips(result) && (result.Skips || !j.Salvaged)
+		j.Unclean, j.Salvaged = !result.Lossless, result.Salvaged
+		j.Skips = j.Unclean && (result.Skips || !j.Salvaged)
 	}
 	return j
-}
-
-// skips reports whether a new group leaves out the offsets of lost records. An older version cannot.
-func (i *QuorumCheck) skips(plan group.RecoveryPlan) bool {
-	return !plan.Lossless && i.Image.Reads(image.SalvageFormat)
-}
-
-// planSalvage fills in the recovery after a salvage, unless that has to wait. While some broker has an older
-// version, only a rewritten log can continue. Its offsets skip already, and the salvage has named its loss.
-func (i *QuorumCheck) planSalvage(r *Reconfiguration, plan group.RecoveryPlan) {
-	seeds, isUpgraded := replicasOf(plan.InitialVoters), i.Image.Reads(image.SalvageFormat)
-	if i.Stalled != 0 && (isUpgraded || len(seeds) > 0 && i.isRewritten(seeds[0])) {
-		r.NewGroup, r.Seeds, r.Unreachable = true, seeds, i.unreachable()
-		r.Unclean, r.Salvaged, r.Skips = isUpgraded, isUpgraded, isUpgraded && plan.Skips
-	}
 }
 
 func (i *QuorumCheck) isRewritten(replica image.ReplicaID) bool {
@@ -168,7 +155,7 @@ func (i *QuorumCheck) PlanGiveUp(replica image.ReplicaID, force bool) RecoveryPl
 		j.NeedsOperator = true
 	default:
 		j.GivenUp, j.NewGroup, j.Seeds = replica, true, replicasOf(result.InitialVoters)
-		j.Unreachable, j.Unclean, j.Skips = i.unreachable(), !result.Lossless, i.skips(result)
+		j.Unreachable, j.Unclean, j.Skips = i.unreachable(), !result.Lossless, !result.Lossless
 	}
 	return j
 }

@@ -48,13 +48,8 @@ func alterQuota(tail *image.Image, r AlterQuota) (*metadatapb.Command, error) {
 			limits = append(limits, &metadatapb.Limit{Key: one.Key, Value: one.Value})
 		}
 	}
-	if len(limits) > 0 {
-		if err := checkAccessFormat(tail, "Quotas"); err != nil {
-			return nil, err
-		}
-		if tail.Quotas().Len() >= MaxQuotas && tail.Quotas().Of(entity) == (quotas.Values{}) {
-			return nil, refuse(protocol.PolicyViolation, "There would be quotas of more than %d entities.", MaxQuotas)
-		}
+	if len(limits) > 0 && tail.Quotas().Len() >= MaxQuotas && tail.Quotas().Of(entity) == (quotas.Values{}) {
+		return nil, refuse(protocol.PolicyViolation, "There would be quotas of more than %d entities.", MaxQuotas)
 	}
 	return &metadatapb.Command{Kind: &metadatapb.Command_AlterQuota{
 		AlterQuota: image.QuotaProto(entity, limits...),

@@ -15,10 +15,6 @@ func TestQuotasAreAllChangedOrNone(t *testing.T) {
 		return controller.AlterQuota{Parts: ann, Limits: limits}
 	}
 	produce := controller.Limit{Key: "producer_byte_rate", Value: 1024}
-	if _, err := w.planner.Plan(w.tail, alter(produce)); protocol.CodeOf(err) != protocol.UnsupportedVersion {
-		t.Errorf("a broker is older: got %v", err)
-	}
-	w.upgraded(1)
 	for what, r := range map[string]controller.AlterQuota{
 		"nobody":      {Limits: []controller.Limit{produce}},
 		"unknown key": alter(produce, controller.Limit{Key: "x", Value: 1}),

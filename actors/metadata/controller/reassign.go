@@ -23,7 +23,7 @@ func reassignPartition(tail *image.Image, r ReassignPartition) (*metadatapb.Comm
 		if !p.Reassigning() || p.Cancelled() {
 			return nil, refuse(protocol.NoReassignmentInProgress, "No partition reassignment is in progress.")
 		}
-		return manualReassignment(tail, topic.ID, r), nil
+		return manualReassignment(topic.ID, r), nil
 	}
 	if err := checkAssignment(tail, r.Brokers, 0); err != nil {
 		return nil, err
@@ -39,41 +39,15 @@ func reassignPartition(tail *image.Image, r ReassignPartition) (*metadatapb.Comm
 		return nil, refuse(protocol.InvalidReplicationFactor,
 			"The replication factor is changed from %d to %d", replicas, len(r.Brokers))
 	}
-	return manualReassignment(tail, topic.ID, r), nil
+	return manualReassignment(topic.ID, r), nil
 }
 
 // manualReassignment pins the partition, so that the reconciler does not undo what a client has asked for.
-func manualReassignment(tail *image.Image, id image.TopicID, r ReassignPartition) *metadatapb.Command {
-	command := reassignment(id, []Assignment{{Partition: r.Partition, Brokers: r.Brokers}})
-	command.GetReassignPartitions().Partitions[0].Pin = tail.Reads(image.PlacementFormat)
-	return command
-}
-
-func reassignPartitions(tail *image.Image, r ReassignPartitions) (*metadatapb.Command, error) {
-	topic := tail.TopicByID(r.ID)
-	if topic == nil {
-		return nil, refuse(protocol.UnknownTopicID, "This server does not host this topic ID.")
-	}
-	if len(r.Partitions) == 0 {
-		return nil, refuse(protocol.InvalidRequest, "No partitions were given.")
-	}
-	var seen []int32
-	for _, one := range r.Partitions {
-		if _, found := topic.Partition(one.Partition); !found || slices.Contains(seen, one.Partition) {
-			return nil, refuse(protocol.UnknownTopicOrPartition, "Unable to find partition %s:%d, or it was given "+
-				"twice.", topic.Name, one.Partition)
-		}
-		if err := checkAssignment(tail, one.Brokers, 0); err != nil {
-			return nil, err
-		}
-		seen = append(seen, one.Partition)
-	}
-	return reassignment(topic.ID, r.Partitions), nil
-}
-
-func reassignment(id image.TopicID, partitions []Assignment) *metadatapb.Command {
-	command := &metadatapb.ReassignPartitions{Id: id[:], Partitions: encodeAssignments(partitions)}
-	return &metadatapb.Command{Kind: &metadatapb.Command_ReassignPartitions{ReassignPartitions: command}}
+func manualReassignment(id image.TopicID, r ReassignPartition) *metadatapb.Command {
+	pinned := &metadatapb.Reassignment{Partition: r.Partition, Brokers: r.Brokers, Pin: true}
+	return &metadatapb.Command{Kind: &metadatapb.Command_ReassignPartitions{
+		ReassignPartitions: &metadatapb.ReassignPartitions{Id: id[:], Partitions: []*metadatapb.Reassignment{pinned}},
+	}}
 }
 
 // completeReassignment answers at once when the partition has these replicas already, since the leader of its

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -138,15 +139,8 @@ func TestReassignmentsAreRefusedInKafkasWords(t *testing.T) {
 	more.AllowRFChange = true
 	w.do(more)
 	w.expect("a", 0, "[1 2 3] [3] []")
-	w.refuses(controller.ReassignPartitions{}, protocol.UnknownTopicID,
-		"This server does not host this topic ID.")
 	w.refuses(controller.CompleteReassignment{}, protocol.UnknownTopicOrPartition,
 		"Unable to find partition AAAAAAAAAAAAAAAAAAAAAA:0.")
-	w.refuses(controller.ReassignPartitions{ID: w.tail.Topic("a").ID}, protocol.InvalidRequest,
-		"No partitions were given.")
-	w.refuses(controller.ReassignPartitions{ID: w.tail.Topic("a").ID,
-		Partitions: []controller.Assignment{{Partition: 7, Brokers: []int32{1}}}},
-		protocol.UnknownTopicOrPartition, "Unable to find partition a:7, or it was given twice.")
 }
 
 func TestWipedBrokerTakesNewPlacesInAReassignment(t *testing.T) {
@@ -174,7 +168,7 @@ func TestRunningBrokerKeepsItsID(t *testing.T) {
 	other := controller.RegisterBroker{ID: 1, Directory: [16]byte{99}, Empty: true}
 	directories[1] = image.TopicID{1}.String()
 	w.refuses(other, protocol.DuplicateBrokerRegistration, "Another broker is registered with that broker id.")
-	w.do(controller.RegisterBroker{ID: 1, Directory: [16]byte{1}})
+	w.do(controller.RegisterBroker{ID: 1, Directory: [16]byte{1}, Features: features.Registered()})
 	delete(directories, 1)
 	w.refuses(other, protocol.BrokerNotAvailable, "Broker 1 is not seen to run on the data directory "+
 		"YwAAAAAAAAAAAAAAAAAAAA.") // who asked may be gone, and the first directory on its way back
@@ -237,7 +231,7 @@ func TestBrokerIsUnregisteredWhenItHoldsNothing(t *testing.T) {
 		"Broker ID 2 holds a replica of a-0: move its partitions to other brokers first.")
 	w.carryOut(controller.Drain{Broker: 2})
 	w.do(controller.UnregisterBroker{ID: 2})
-	w.refuses(controller.RegisterBroker{ID: 2, Directory: [16]byte{2}}, protocol.InvalidRegistration,
+	w.refuses(controller.RegisterBroker{ID: 2, Directory: [16]byte{2}, Features: features.Registered()}, protocol.InvalidRegistration,
 		"Broker 2 was removed from the cluster: empty its data directory to let it join again.")
 	back := w.do(controller.RegisterBroker{ID: 2, Directory: [16]byte{9}, Empty: true}).(image.BrokerRegistered)
 	if back.Broker.Incarnation != 2 {
@@ -263,20 +257,16 @@ func TestInitialVoterWithAnEmptyDiskGetsANewIncarnation(t *testing.T) {
 	if slices.Contains(w.tail.Founders(), 3) || w.tail.Known(3) {
 		t.Errorf("initial voters %v", w.tail.Founders())
 	}
-	if got := w.do(controller.RegisterBroker{ID: 3, Empty: true}).(image.BrokerRegistered).Broker.Incarnation; got != 2 {
+	if got := w.do(controller.RegisterBroker{ID: 3, Empty: true, Features: features.Registered()}).(image.BrokerRegistered).Broker.Incarnation; got != 2 {
 		t.Errorf("broker 3: incarnation %d, want 2: it may have voted", got)
 	}
 }
 
 // plan runs the planner on brokers of which those in down have been unavailable for long.
-func (w *world) plan(drain controller.Drain, kind placement.Kind, down ...int32) (requests []controller.Moves) {
-	in := placement.Input{Image: w.tail, Nodes: map[int32]placement.Node{}, Settings: placement.Settings{MovesPerNode: 1000}}
+func (w *world) plan(kind placement.Kind, down ...int32) (requests []controller.Moves) {
+	in := placement.Input{Image: w.tail, Nodes: map[int32]placement.Node{}, Settings: placement.Settings{MovesPerNode: 1000, DiskPercent: 100}}
 	for _, broker := range w.tail.Brokers() {
-		node := placement.Node{Available: !slices.Contains(down, broker.ID), For: time.Hour}
-		if broker.ID == drain.Broker {
-			node.Unstored = new(drain.Lifecycle())
-		}
-		in.Nodes[broker.ID] = node
+		in.Nodes[broker.ID] = placement.Node{Available: !slices.Contains(down, broker.ID), For: time.Hour, Measured: true}
 	}
 	moves := slices.DeleteFunc(placement.Reconcile(in).Moves, func(m placement.Move) bool { return m.Kind != kind || !m.Start })
 	for _, ofTopic := range placement.ByTopic(moves) {
@@ -287,9 +277,10 @@ func (w *world) plan(drain controller.Drain, kind placement.Kind, down ...int32)
 	return requests
 }
 
-// drain starts the moves of a drain, as the reconciler would.
+// drain stores a drain and starts its moves, as the reconciler would.
 func (w *world) drain(r controller.Drain, down ...int32) {
-	for _, moves := range w.plan(r, placement.Replicas, down...) {
+	w.do(r)
+	for _, moves := range w.plan(placement.Replicas, down...) {
 		w.do(controller.MoveReplicas(moves))
 	}
 }
@@ -297,18 +288,16 @@ func (w *world) drain(r controller.Drain, down ...int32) {
 // carryOut makes all moves of a drain or a rebalance, and completes them.
 func (w *world) carryOut(request any) (moved int) {
 	w.t.Helper()
-	if drain, is := request.(controller.Drain); is {
-		w.do(drain)
-		w.drain(drain)
-	} else {
-		for _, move := range w.planner.Moves(w.tail, request) {
-			w.do(move)
-			moved += len(move.Partitions)
+	w.do(request)
+	for planned := w.plan(placement.Replicas); len(planned) > 0; planned = w.plan(placement.Replicas) {
+		for _, moves := range planned {
+			w.do(controller.MoveReplicas(moves))
+			moved += len(moves.Moves)
 		}
-	}
-	for topic := range w.tail.Topics() {
-		for _, p := range topic.Partitions {
-			w.complete(topic.Name, p.Index)
+		for topic := range w.tail.Topics() {
+			for _, p := range topic.Partitions {
+				w.complete(topic.Name, p.Index)
+			}
 		}
 	}
 	return moved
@@ -346,12 +335,12 @@ func share(t *testing.T, seed uint64) {
 		n := int32(3 + rng.IntN(4))
 		w := newWorld(t, 0, nil)
 		for id := range n {
-			w.do(controller.RegisterBroker{ID: id + 1})
+			w.do(controller.RegisterBroker{ID: id + 1, Features: features.Registered()})
 		}
 		for k := range 1 + rng.IntN(20) {
 			w.do(sized(fmt.Sprint("t", k), int32(1+rng.IntN(8)), int16(1+rng.IntN(3))))
 		}
-		w.do(controller.RegisterBroker{ID: n + 1, Directory: [16]byte{byte(n + 1)}})
+		w.do(controller.RegisterBroker{ID: n + 1, Directory: [16]byte{byte(n + 1)}, Features: features.Registered()})
 		w.carryOut(controller.Rebalance{})
 		replicas, firsts := w.counts()
 		for id := int32(1); id <= n+1; id++ {

@@ -62,7 +62,6 @@ func newPlay(t *testing.T, random *rand.Rand) *play {
 		world: newWorld(t, 5, nil), random: random, down: map[int32]bool{}, directories: 100,
 		logs: map[image.ReplicaID][]uint64{}, term: 1,
 	}
-	p.upgrade()
 	p.planner = p.planner.In(controller.Cluster{Alive: p.alive})
 	p.do(onBrokers("a", []int32{1, 2, 3, 4}[:2+random.IntN(3)]...))
 	p.voters = p.partition().Replicas

@@ -34,7 +34,7 @@ func (p *Planner) addReplicas(tail *image.Image, r AddReplicas) (Plan, error) {
 	command := &metadatapb.Command{
 		Kind: &metadatapb.Command_AlterPlacement{AlterPlacement: change}, Format: image.PolicyFormat,
 	}
-	return finish(tail, command, requireReaders(tail, image.PolicyFormat, "This change"), false)
+	return finish(tail, command, nil, false)
 }
 
 // BelowReplicationFactor counts the partitions that have fewer assigned replicas than a broker's

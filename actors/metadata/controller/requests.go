@@ -116,13 +116,6 @@ type ReassignPartition struct {
 	AllowRFChange bool    // the number of replicas may change
 }
 
-// ReassignPartitions gives partitions of one topic other replicas, all of them or none. The numbers of
-// replicas may change.
-type ReassignPartitions struct {
-	ID         image.TopicID
-	Partitions []Assignment
-}
-
 // ForceReconfigure performs unclean recovery for partitions of one topic. It replaces Raft groups that have
 // lost their quorum, or records replicas as permanently lost. It is built from the results of
 // QuorumCheck.PlanRecovery. Entries that are stale by the time the controller sees them are skipped, and
@@ -144,7 +137,7 @@ type Reconfiguration struct {
 	Unclean     bool              // the new group may lack acknowledged records, which the image reports
 	// GivenUp is a replica whose disk has failed, or 0. Without NewGroup it gets a new id.
 	GivenUp image.ReplicaID
-	// Salvaged and Skips are those of group.RecoveryPlan. They need image.SalvageFormat.
+	// Salvaged and Skips are those of group.RecoveryPlan.
 	Salvaged, Skips bool
 	// Truncation has the seeds give up the end of their logs. Only its Since, End and Open count.
 	Truncation *image.Truncation

@@ -19,7 +19,6 @@ func setting(topic, name, value string) controller.AlterConfig {
 // withSystemTopic returns a cluster that has the topic, with its feature on or off.
 func withSystemTopic(t *testing.T, system systemtopics.Topic, on bool) *world {
 	w := newWorld(t, 1, nil)
-	w.upgraded(1)
 	w.planner = w.planner.In(controller.Cluster{IsOn: func(f systemtopics.Feature) bool { return on && f == system.Feature }})
 	create := sized(system.Name, 1, 1)
 	create.Configs = map[string]*string{kafkaconfig.CleanupPolicy: &system.Policy}

@@ -40,12 +40,6 @@ func createToken(tail *image.Image, r CreateToken) (*metadatapb.Command, error) 
 		return nil, refuse(protocol.PolicyViolation, "%s would have made more than %d delegation tokens.",
 			r.Token.Requester, MaxTokens/2)
 	}
-	if err := checkAccessFormat(tail, "Delegation tokens"); err != nil {
-		return nil, err
-	}
-	if err := checkRolesFormat(tail, r); err != nil {
-		return nil, err
-	}
 	return alterTokens(&metadatapb.AlterTokens{Set: image.TokenProto(r.Token)}), nil
 }
 
@@ -91,26 +85,4 @@ func sweepTokens(tail *image.Image, r SweepTokens) *metadatapb.Command {
 
 func alterTokens(c *metadatapb.AlterTokens) *metadatapb.Command {
 	return &metadatapb.Command{Kind: &metadatapb.Command_AlterTokens{AlterTokens: c}}
-}
-
-// CheckFormat returns an error if request cannot be forwarded yet, because a broker of the cluster runs a
-// version that does not know it.
-func CheckFormat(i *image.Image, request any) error {
-	if err := checkRolesFormat(i, request); err != nil {
-		return err
-	}
-	switch r := request.(type) {
-	case CreateTopic:
-		if !r.ID.IsZero() && !i.Reads(image.RemoteFormat) {
-			return refuse(protocol.UnsupportedVersion, "Topics can be restored as soon as all brokers of the "+
-				"cluster run this version or a newer one.")
-		}
-	case AlterCredential:
-		return checkAccessFormat(i, "Users")
-	case AlterQuota:
-		return checkAccessFormat(i, "Quotas")
-	case CreateToken, LimitToken:
-		return checkAccessFormat(i, "Delegation tokens")
-	}
-	return checkPlacementFormat(i, request)
 }

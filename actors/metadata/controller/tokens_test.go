@@ -21,10 +21,6 @@ func aToken(id string) users.Token {
 
 func TestTokensEnd(t *testing.T) {
 	w := newWorld(t, 1, nil)
-	if _, err := w.planner.Plan(w.tail, controller.CreateToken{Token: aToken("a")}); err == nil {
-		t.Error("a broker is older")
-	}
-	w.upgraded(1)
 	for _, id := range []string{"a", "b", "c"} {
 		w.do(controller.CreateToken{Token: aToken(id)})
 	}
@@ -62,7 +58,6 @@ func TestTokensEnd(t *testing.T) {
 // TestOneUserLeavesRoomForTheTokensOfOthers however many tokens he makes.
 func TestOneUserLeavesRoomForTheTokensOfOthers(t *testing.T) {
 	w := newWorld(t, 1, nil)
-	w.upgraded(1)
 	for n := range controller.MaxTokens / 2 {
 		w.do(controller.CreateToken{Token: aToken(strconv.Itoa(n))})
 	}

@@ -103,14 +103,14 @@ func (p *Planner) idOf(tail *image.Image, r CreateTopic) (image.TopicID, error) 
 	case r.ID.Reserved() || tail.TopicByID(r.ID) != nil:
 		return r.ID, refuse(protocol.InvalidRequest, "The topic id %s is reserved or in use.", r.ID)
 	}
-	return r.ID, CheckFormat(tail, r)
+	return r.ID, nil
 }
 
 // newID generates an unused topic id. A collision is practically impossible, but the check is cheap.
 func (p *Planner) newID(tail *image.Image, name string) (image.TopicID, error) {
 	for {
 		id, err := image.NewTopicID(p.random)
-		if name == image.ImportTopic && tail.Reads(image.PolicyFormat) {
+		if name == image.ImportTopic {
 			id = image.WithGuardMark(id)
 		}
 		if err != nil || tail.TopicByID(id) == nil {
@@ -172,7 +172,7 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 	command := &metadatapb.Command{Kind: &metadatapb.Command_CreatePartitions{
 		CreatePartitions: &metadatapb.CreatePartitions{Id: topic.ID[:], From: current, Partitions: partitions},
 	}}
-	if image.MayHaveLostPartitions(tail, topic) && tail.Reads(image.SalvageFormat) {
+	if image.MayHaveLostPartitions(tail, topic) {
 		command.Format = image.SalvageFormat
 	}
 	return command, nil

@@ -24,10 +24,6 @@ func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan,
 	if topic == nil {
 		return Plan{}, refuse(protocol.UnknownTopicID, "This server does not host this topic ID.")
 	}
-	if !tail.Reads(recoveryFormat) {
-		return Plan{}, refuse(protocol.UnsupportedVersion, "Partitions of topic %s have lost their majority. They "+
-			"go on when all brokers of the cluster run this version or a newer one.", topic.Name)
-	}
 	command := &metadatapb.ReassignPartitions{Id: r.ID[:]}
 	var seen []int32
 	for _, one := range r.Partitions {
@@ -67,14 +63,10 @@ func keepsOffsets(topic *image.Topic, r Reconfiguration) bool {
 		topic.Name == image.SchemasTopic && len(r.Seeds) == 0
 }
 
-// recoveryFormat is the first metadata format that has forced reconfiguration.
-const recoveryFormat = 2
-
 // reconfiguration returns the part of the command for one partition, or nil if s is stale or changes
 // nothing.
 func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *metadatapb.Reassignment {
-	if s.Group != p.Group || s.GivenUp != 0 && !mayGiveUp(tail, p, s.GivenUp) ||
-		(s.Salvaged || s.Skips) && !tail.Reads(image.SalvageFormat) {
+	if s.Group != p.Group || s.GivenUp != 0 && !slices.Contains(p.Replicas, s.GivenUp) {
 		return nil
 	}
 	// The protobuf schema calls a Reconfiguration Succession, NewGroup Found, and Seeds Heirs.
@@ -109,28 +101,6 @@ func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *m
 		return nil
 	}
 	return changed
-}
-
-func mayGiveUp(tail *image.Image, p image.Partition, replica image.ReplicaID) bool {
-	return tail.Reads(image.PolicyFormat) && slices.Contains(p.Replicas, replica)
-}
-
-func givesUp(r *metadatapb.Reassignment) bool { return r.GetSuccession().GetGivenUp() != 0 }
-
-// requireSalvageFormat marks the first command that recovers a salvaged partition or skips offsets, or that
-// freezes a topic or begins its drill.
-func requireSalvageFormat(tail *image.Image, command *metadatapb.Command) {
-	recovers := slices.ContainsFunc(command.GetReassignPartitions().GetPartitions(),
-		func(r *metadatapb.Reassignment) bool {
-			return r.GetSuccession().GetSalvaged() || r.GetSuccession().GetSkips()
-		})
-	var state *image.Copy
-	if value, isSet := command.GetAlterConfig().GetSet()[image.CopyConfig]; isSet {
-		state, _ = image.ParseCopy(value) // changeCopy has checked it.
-	}
-	if tail.Format() < image.SalvageFormat && (recovers || state.IsFrozen() || state.InDrill()) {
-		command.Format = image.SalvageFormat
-	}
 }
 
 // registeredOf returns the brokers that the image knows, in their order.

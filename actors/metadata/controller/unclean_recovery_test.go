@@ -158,7 +158,6 @@ func TestStaleReconfigurationsDoNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 4, nil)
-			w.upgrade()
 			w.do(onBrokers("a", 1, 2))
 			w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 2 }})
 			i := w.quorumCheck(2)
@@ -181,7 +180,6 @@ func TestRecoveryGoesOnWithoutABrokerOnAnotherDirectory(t *testing.T) {
 		changes   int
 	}{{77, 1}, {2, 0}} {
 		w := newWorld(t, 4, nil)
-		w.upgrade()
 		w.do(onBrokers("a", 1, 2))
 		i := w.quorumCheck(2)
 		i.ForceRemoved, i.Gone = 2, true
@@ -205,14 +203,6 @@ func registration(id int32, directory byte) controller.RegisterBroker {
 	return controller.RegisterBroker{
 		ID: id, Directory: [16]byte{directory}, Empty: true, Features: features.Registered(),
 	}
-}
-
-// TestRecoveryWaitsForOlderBrokers: they would stop at a command with fields that they do not know.
-func TestRecoveryWaitsForOlderBrokers(t *testing.T) {
-	w := newWorld(t, 3, nil)
-	w.do(onBrokers("a", 1, 2))
-	w.refuses(controller.ForceReconfigure{ID: w.tail.Topic("a").ID}, protocol.UnsupportedVersion, "Partitions of topic a have "+
-		"lost their majority. They go on when all brokers of the cluster run this version or a newer one.")
 }
 
 func TestFewerReplicasHaveToBeAllowed(t *testing.T) {
@@ -247,7 +237,6 @@ func TestAWitnessIsWaitedForLikeAnyVoter(t *testing.T) {
 // the partition goes on.
 func TestReplicaInThePlaceOfAWitnessIsNotWaitedFor(t *testing.T) {
 	w := newWorld(t, 3, nil)
-	w.upgrade()
 	w.do(onBrokers("a", 1, 2))
 	initialVoters := w.tail.Topic("a").Partitions[0].Founders
 	w.do(registration(2, 92))

@@ -14,9 +14,6 @@ import (
 type AssignWitnesses struct {
 	ID   image.TopicID
 	Left []LeftWitnesses
-	// Avoid is a broker that is being drained, or NoBroker. Only controllers of older versions need it, which
-	// have no reconciler and assign witnesses when they get this request.
-	Avoid int32
 }
 
 // LeftWitnesses lists dismissed witnesses that have been removed from the Raft group of a partition. If
@@ -26,9 +23,6 @@ type LeftWitnesses struct {
 	Replicas  []image.ReplicaID
 	Failed    bool
 }
-
-// WitnessesAllowed reports whether partitions may have witnesses: every broker has to support them.
-func WitnessesAllowed(i *image.Image) bool { return i.Reads(image.WitnessFormat) }
 
 func releaseWitnesses(tail *image.Image, r AssignWitnesses) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
@@ -73,9 +67,6 @@ func witnessChange(partition image.Partition, r AssignWitnesses) *metadatapb.Sea
 
 // addWitnesses names a witness for each new partition with two replicas, if there is a third broker.
 func (p *Planner) addWitnesses(tail *image.Image, partitions []*metadatapb.Assignment) {
-	if !WitnessesAllowed(tail) {
-		return
-	}
 	ring := p.ring(tail)
 	for i, one := range partitions {
 		if len(one.GetBrokers()) != image.ReplicasWithWitness {
@@ -89,9 +80,6 @@ func (p *Planner) addWitnesses(tail *image.Image, partitions []*metadatapb.Assig
 
 func encodeAssignWitnesses(r AssignWitnesses) *metadatapb.SeatWitnessesRequest {
 	encoded := &metadatapb.SeatWitnessesRequest{Id: r.ID[:]}
-	if r.Avoid != NoBroker {
-		encoded.Avoid = &r.Avoid
-	}
 	for _, one := range r.Left {
 		left := &metadatapb.Seat{Partition: one.Partition, Left: numbersOf(one.Replicas), Dismiss: one.Failed}
 		encoded.Left = append(encoded.Left, left)
@@ -101,10 +89,7 @@ func encodeAssignWitnesses(r AssignWitnesses) *metadatapb.SeatWitnessesRequest {
 
 func decodeAssignWitnesses(encoded *metadatapb.SeatWitnessesRequest) (any, error) {
 	id, err := decodeID(encoded.GetId())
-	r := AssignWitnesses{ID: id, Avoid: NoBroker}
-	if encoded.Avoid != nil {
-		r.Avoid = encoded.GetAvoid()
-	}
+	r := AssignWitnesses{ID: id}
 	for _, one := range encoded.GetLeft() {
 		r.Left = append(r.Left, LeftWitnesses{
 			Partition: one.GetPartition(), Replicas: replicasOf(one.GetLeft()), Failed: one.GetDismiss(),

@@ -10,18 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 )
 
-// upgraded registers the brokers once more, as those that read the newest format.
-func (w *world) upgraded(brokers ...int32) {
-	for _, id := range brokers {
-		broker := w.tail.Broker(id)
-		w.do(controller.RegisterBroker{
-			ID: id, Directory: broker.Directory, Rack: broker.Rack, Endpoints: broker.Endpoints, Features: features.Registered(),
-		})
-	}
-}
-
 func (w *world) seat(topic string) image.Partition {
-	for _, moves := range w.plan(controller.Drain{Broker: controller.NoBroker}, placement.Witness) {
+	for _, moves := range w.plan(placement.Witness) {
 		w.do(controller.MoveWitnesses(moves))
 	}
 	return w.tail.Topic(topic).Partitions[0]
@@ -53,27 +43,8 @@ func TestNewTopicsWithTwoReplicasGetWitnesses(t *testing.T) {
 	}
 }
 
-// TestWitnessesWaitForTheLastUpgrade: an older broker would stop at the command.
-func TestWitnessesWaitForTheLastUpgrade(t *testing.T) {
-	w := newWorld(t, 3, nil)
-	w.upgraded(1, 2)
-	w.do(sized("a", 1, 2))
-	if p := w.seat("a"); p.Witness != 0 {
-		t.Fatalf("got the witness %x before all brokers know what that is", p.Witness)
-	}
-	w.upgraded(3)
-	p := w.seat("a")
-	if p.Witness == 0 || p.Witness.Founder() {
-		t.Fatalf("got the witness %x, want one that comes later", p.Witness)
-	}
-	if again := w.seat("a"); again.Witness != p.Witness {
-		t.Errorf("it was replaced by %x for no reason", again.Witness)
-	}
-}
-
 func TestTwoBrokersHaveNoWitness(t *testing.T) {
 	w := newWorld(t, 2, nil)
-	w.upgraded(1, 2)
 	w.do(sized("a", 1, 2))
 	if p := w.seat("a"); p.Witness != 0 {
 		t.Errorf("got %x", p.Witness)
@@ -82,7 +53,6 @@ func TestTwoBrokersHaveNoWitness(t *testing.T) {
 
 func TestWitnessLeavesABrokerThatLeaves(t *testing.T) {
 	w := newWorld(t, 4, nil)
-	w.upgraded(1, 2, 3, 4)
 	w.do(onBrokers("a", 1, 2))
 	id, old := w.tail.Topic("a").ID, w.tail.Topic("a").Partitions[0].Witness
 	w.do(controller.Drain{Broker: old.Broker()})
@@ -90,7 +60,7 @@ func TestWitnessLeavesABrokerThatLeaves(t *testing.T) {
 	if p.Witness.Broker() != 7-old.Broker() || !slices.Equal(p.Dismissed, []image.ReplicaID{old}) {
 		t.Fatalf("got the witness %x, dismissed %x", p.Witness, p.Dismissed)
 	}
-	w.do(controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker,
+	w.do(controller.AssignWitnesses{ID: id,
 		Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{old}}}})
 	if p := w.tail.Topic("a").Partitions[0]; len(p.Dismissed) > 0 {
 		t.Errorf("%x is still there", p.Dismissed)
@@ -102,18 +72,17 @@ func TestWitnessThatHasFailedIsReplaced(t *testing.T) {
 	for _, brokers := range []int32{3, 4} {
 		w := newWorld(t, brokers, nil)
 		for id := int32(1); id <= brokers; id++ {
-			w.upgraded(id)
 		}
 		w.do(onBrokers("a", 1, 2))
 		id, old := w.tail.Topic("a").ID, w.tail.Topic("a").Partitions[0].Witness
-		failed := controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker,
+		failed := controller.AssignWitnesses{ID: id,
 			Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{old}, Failed: true}}}
 		w.do(failed)
 		p := w.seat("a")
 		if (p.Witness != 0) != (brokers == 4) || !slices.Equal(p.Dismissed, []image.ReplicaID{old}) {
 			t.Fatalf("%d brokers: got the witness %x, dismissed %x", brokers, p.Witness, p.Dismissed)
 		}
-		w.do(controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker,
+		w.do(controller.AssignWitnesses{ID: id,
 			Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{old}}}})
 		next := w.seat("a").Witness
 		if next == 0 || next == old || p.Witness != 0 && next != p.Witness {
@@ -130,7 +99,6 @@ func TestWitnessThatHasFailedIsReplaced(t *testing.T) {
 // copied there, nobody could take the place of one that fails.
 func TestDrainedReplicaGoesBesideTheWitness(t *testing.T) {
 	w := newWorld(t, 4, nil)
-	w.upgraded(1, 2, 3, 4)
 	w.do(onBrokers("two", 1, 2))
 	witness := w.tail.Topic("two").Partitions[0].Witness.Broker()
 	free := 3 + 4 - witness

@@ -5,10 +5,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// RolesFormat is the format of the metadata that has members of groups, and groups in delegation tokens.
-// Brokers that read it also enforce ACLs for groups and for ranges of addresses.
-const RolesFormat = 7
-
 func (i *Image) alterMembers(c *metadatapb.AlterMembers) (Event, error) {
 	change := MemberChangeFrom(c)
 	for _, one := range change.Remove {

@@ -6,9 +6,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// ClientMetricsFormat is the first metadata format that has client metrics subscriptions.
-const ClientMetricsFormat = 4
-
 // ClientMetrics holds the configs of each client metrics subscription (KIP-714), by its name.
 type ClientMetrics = *immutable.SortedMap[string, Configs]
 

@@ -5,9 +5,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// AccessFormat is the format of the metadata that has users, quotas and delegation tokens.
-const AccessFormat = 3
-
 // Users returns the SCRAM credentials of the cluster's users.
 func (i *Image) Users() users.Set { return i.users }
 

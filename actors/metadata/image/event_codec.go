@@ -31,10 +31,7 @@ func EncodeEvent(event Event) *metadatapb.Event {
 		return &metadatapb.Event{Kind: &metadatapb.Event_ProducerIdsAllocated{
 			ProducerIdsAllocated: &metadatapb.ProducerIdsAllocated{
 				Broker: e.Broker, First: e.First, Count: e.Count}}}
-	case ReassignmentsPlanned:
-		return &metadatapb.Event{Kind: &metadatapb.Event_ReassignmentsPlanned{
-			ReassignmentsPlanned: &metadatapb.ReassignmentsPlanned{
-				Partitions: e.Partitions, Refounded: refoundedTo(e.Refounded)}}}
+
 	case PlacementAltered:
 		return &metadatapb.Event{Kind: &metadatapb.Event_PlacementAltered{
 			PlacementAltered: &metadatapb.PlacementAltered{}}}
@@ -121,10 +118,7 @@ func DecodeEvent(stored *metadatapb.Event) (Event, error) {
 	case *metadatapb.Event_ProducerIdsAllocated:
 		ids := e.ProducerIdsAllocated
 		return ProducerIDsAllocated{Broker: ids.GetBroker(), First: ids.GetFirst(), Count: ids.GetCount()}, nil
-	case *metadatapb.Event_ReassignmentsPlanned:
-		planned := e.ReassignmentsPlanned
-		return ReassignmentsPlanned{
-			Partitions: planned.GetPartitions(), Refounded: refoundedFrom(planned.GetRefounded())}, nil
+
 	case *metadatapb.Event_PlacementAltered:
 		return PlacementAltered{}, nil
 	case *metadatapb.Event_FeaturesUpdated:

@@ -51,12 +51,6 @@ type ReassignmentCompleted struct {
 	Partition int32
 }
 
-// ReassignmentsPlanned answers a request that expands to many reassignments. No command produces it.
-type ReassignmentsPlanned struct {
-	Partitions int32 // the number of reassigned partitions
-	Refounded  []Refounded
-}
-
 // PlacementAltered says that the state of a node, or a switch of the reconciler, has changed.
 type PlacementAltered struct {
 	Unpinned bool // What was placed by hand is released. The answer to a forwarded request does not have it.
@@ -130,7 +124,6 @@ func (BrokerUnregistered) isEvent()    {}
 func (BrokerExpected) isEvent()        {}
 func (PartitionsReassigned) isEvent()  {}
 func (ReassignmentCompleted) isEvent() {}
-func (ReassignmentsPlanned) isEvent()  {}
 func (PlacementAltered) isEvent()      {}
 func (TopicCreated) isEvent()          {}
 func (TopicDeleted) isEvent()          {}

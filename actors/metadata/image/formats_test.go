@@ -27,15 +27,16 @@ func TestNewFormatWaitsForTheLastBroker(t *testing.T) {
 			t.Errorf("%s: format %d is read by all: %v, want %v", when, format, got, want)
 		}
 	}
-	expect("nobody has come", 1, false)
-	i, _ = apply(t, i, upgraded(1, 2))
-	expect("an initial voter may be older", 2, false)
+	const oldest = features.OldestFormat
+	expect("nobody has come", oldest+1, false)
+	i, _ = apply(t, i, upgraded(1, oldest+1))
+	expect("an initial voter may be older", oldest+1, false)
 	i, _ = apply(t, i, upgraded(2, 0))
-	expect("a broker is older", 2, false)
-	expect("a broker is older", 1, true)
-	i, _ = apply(t, i, upgraded(2, 3))
-	expect("all are upgraded", 2, true)
-	expect("one is not as new", 3, false)
+	expect("a broker is older", oldest+1, false)
+	expect("a broker has not returned from a full stop", oldest, true)
+	i, _ = apply(t, i, upgraded(2, oldest+2))
+	expect("all are upgraded", oldest+1, true)
+	expect("one is not as new", oldest+2, false)
 	i, _ = apply(t, i, unregister(1))
-	expect("the older one has left", 3, true)
+	expect("the older one has left", oldest+2, true)
 }

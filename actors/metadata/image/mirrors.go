@@ -8,9 +8,6 @@ import (
 	"time"
 )
 
-// MirrorFormat is the first metadata format whose brokers know mirrors and CopyConfig: see features.Format.
-const MirrorFormat = 11
-
 // The broker ids under whose dynamic configs the mirrors are stored. Clients can neither read nor change
 // them.
 const (

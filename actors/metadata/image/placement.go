@@ -10,9 +10,6 @@ import (
 
 // This file has the desired state that the reconciler works towards. The numbers of its constants are stored.
 
-// PlacementFormat is the first metadata format with node states and assignment epochs: see features.Format.
-const PlacementFormat = 8
-
 // NodeState is what the operator wants of a node.
 type NodeState uint8
 

@@ -5,10 +5,6 @@ import (
 	"strconv"
 )
 
-// PolicyFormat is the first metadata format whose brokers enforce the policy of the cluster: see
-// features.Format.
-const PolicyFormat = 10
-
 // PolicyBroker is the broker id under whose dynamic configs the policy of the cluster is stored. Older
 // versions keep those configs and ignore them, so only PolicyBinding prevents a rollback. Package
 // actors/metadata/policy writes them, and clients cannot.

@@ -20,10 +20,6 @@ import (
 // they may have been acknowledged to producers. All other replicas join as in any reassignment, and
 // replicate the log from the leader.
 
-// SalvageFormat is the first metadata format with Partition.Skips and Partition.Truncation: see
-// features.Format.
-const SalvageFormat = 12
-
 // maxSeeds bounds the seed replicas. With two, an election needs both votes. With more, a quorum could
 // elect a seed whose log is behind another seed's.
 const maxSeeds = 2

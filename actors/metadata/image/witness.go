@@ -21,9 +21,6 @@ import (
 // A dismissed witness keeps running until the leader reports that it has left the group, because the quorum
 // needs its vote while a replica is down.
 
-// WitnessFormat is the first metadata format that has witnesses: see features.Format.
-const WitnessFormat = 2
-
 // Witness reports whether the replica is a voter without data.
 func (r ReplicaID) Witness() bool { return group.IsWitness(uint64(r)) }
 

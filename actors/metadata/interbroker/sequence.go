@@ -18,7 +18,7 @@ var errOvertaken = errors.New("a later request of the same node has overtaken th
 // node. Otherwise a delayed transaction marker could arrive after its own repetition, and end the producer's
 // next transaction. A Sequence outlives the restarts of the actor, and its zero value is ready for use.
 //
-// A request carries the client id "<process>/<number>". Versions before 0.4.0 send none, and ignore it.
+// A request carries the client id "<process>/<number>".
 type Sequence struct {
 	mu       sync.Mutex
 	process  string // the time of the first request

@@ -10,11 +10,12 @@
 package metadatapb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -91,7 +92,6 @@ type Question struct {
 	//	*Question_UnregisterBroker
 	//	*Question_ExpectBroker
 	//	*Question_ReassignPartition
-	//	*Question_ReassignPartitions
 	//	*Question_CompleteReassignment
 	//	*Question_Drain
 	//	*Question_Rebalance
@@ -234,15 +234,6 @@ func (x *Question) GetReassignPartition() *ReassignPartitionRequest {
 	if x != nil {
 		if x, ok := x.Kind.(*Question_ReassignPartition); ok {
 			return x.ReassignPartition
-		}
-	}
-	return nil
-}
-
-func (x *Question) GetReassignPartitions() *ReassignPartitions {
-	if x != nil {
-		if x, ok := x.Kind.(*Question_ReassignPartitions); ok {
-			return x.ReassignPartitions
 		}
 	}
 	return nil
@@ -455,10 +446,6 @@ type Question_ReassignPartition struct {
 	ReassignPartition *ReassignPartitionRequest `protobuf:"bytes,10,opt,name=reassign_partition,json=reassignPartition,proto3,oneof"`
 }
 
-type Question_ReassignPartitions struct {
-	ReassignPartitions *ReassignPartitions `protobuf:"bytes,11,opt,name=reassign_partitions,json=reassignPartitions,proto3,oneof"`
-}
-
 type Question_CompleteReassignment struct {
 	CompleteReassignment *CompleteReassignment `protobuf:"bytes,12,opt,name=complete_reassignment,json=completeReassignment,proto3,oneof"`
 }
@@ -551,8 +538,6 @@ func (*Question_ExpectBroker) isQuestion_Kind() {}
 
 func (*Question_ReassignPartition) isQuestion_Kind() {}
 
-func (*Question_ReassignPartitions) isQuestion_Kind() {}
-
 func (*Question_CompleteReassignment) isQuestion_Kind() {}
 
 func (*Question_Drain) isQuestion_Kind() {}
@@ -594,9 +579,8 @@ func (*Question_AddReplicas) isQuestion_Kind() {}
 // SeatWitnessesRequest asks for the witnesses that partitions of a topic lack.
 type SeatWitnessesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`              // of the topic, 16 bytes
-	Left          []*Seat                `protobuf:"bytes,2,rep,name=left,proto3" json:"left,omitempty"`          // dismissed ones that are gone; with dismiss, some that have failed
-	Avoid         *int32                 `protobuf:"varint,3,opt,name=avoid,proto3,oneof" json:"avoid,omitempty"` // a broker that shall have none
+	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`     // of the topic, 16 bytes
+	Left          []*Seat                `protobuf:"bytes,2,rep,name=left,proto3" json:"left,omitempty"` // dismissed ones that are gone; with dismiss, some that have failed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -643,13 +627,6 @@ func (x *SeatWitnessesRequest) GetLeft() []*Seat {
 		return x.Left
 	}
 	return nil
-}
-
-func (x *SeatWitnessesRequest) GetAvoid() int32 {
-	if x != nil && x.Avoid != nil {
-		return *x.Avoid
-	}
-	return 0
 }
 
 type CreateTopicRequest struct {
@@ -1163,9 +1140,8 @@ func (x *ReassignPartitionRequest) GetAllowRfChange() bool {
 type DrainRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        int32                  `protobuf:"varint,1,opt,name=broker,proto3" json:"broker,omitempty"`
-	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`                                     // of versions that give up what is on a broker which does not run; here it is the same as fewer
-	Fewer         bool                   `protobuf:"varint,3,opt,name=fewer,proto3" json:"fewer,omitempty"`                                     // partitions may go on with fewer replicas
-	ForceAfterMs  int64                  `protobuf:"varint,4,opt,name=force_after_ms,json=forceAfterMs,proto3" json:"force_after_ms,omitempty"` // only for a controller that reads format 8
+	Fewer         bool                   `protobuf:"varint,3,opt,name=fewer,proto3" json:"fewer,omitempty"` // partitions may go on with fewer replicas
+	ForceAfterMs  int64                  `protobuf:"varint,4,opt,name=force_after_ms,json=forceAfterMs,proto3" json:"force_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1205,13 +1181,6 @@ func (x *DrainRequest) GetBroker() int32 {
 		return x.Broker
 	}
 	return 0
-}
-
-func (x *DrainRequest) GetForce() bool {
-	if x != nil {
-		return x.Force
-	}
-	return false
 }
 
 func (x *DrainRequest) GetFewer() bool {
@@ -2132,7 +2101,6 @@ type Event struct {
 	//	*Event_ProducerIdsAllocated
 	//	*Event_PartitionsReassigned
 	//	*Event_ReassignmentCompleted
-	//	*Event_ReassignmentsPlanned
 	//	*Event_FeaturesUpdated
 	//	*Event_GroupConfigured
 	//	*Event_AclsAltered
@@ -2292,15 +2260,6 @@ func (x *Event) GetReassignmentCompleted() *ReassignmentCompleted {
 	return nil
 }
 
-func (x *Event) GetReassignmentsPlanned() *ReassignmentsPlanned {
-	if x != nil {
-		if x, ok := x.Kind.(*Event_ReassignmentsPlanned); ok {
-			return x.ReassignmentsPlanned
-		}
-	}
-	return nil
-}
-
 func (x *Event) GetFeaturesUpdated() *UpdateFeatures {
 	if x != nil {
 		if x, ok := x.Kind.(*Event_FeaturesUpdated); ok {
@@ -2434,10 +2393,6 @@ type Event_ReassignmentCompleted struct {
 	ReassignmentCompleted *ReassignmentCompleted `protobuf:"bytes,12,opt,name=reassignment_completed,json=reassignmentCompleted,proto3,oneof"`
 }
 
-type Event_ReassignmentsPlanned struct {
-	ReassignmentsPlanned *ReassignmentsPlanned `protobuf:"bytes,13,opt,name=reassignments_planned,json=reassignmentsPlanned,proto3,oneof"`
-}
-
 type Event_FeaturesUpdated struct {
 	FeaturesUpdated *UpdateFeatures `protobuf:"bytes,15,opt,name=features_updated,json=featuresUpdated,proto3,oneof"`
 }
@@ -2497,8 +2452,6 @@ func (*Event_ProducerIdsAllocated) isEvent_Kind() {}
 func (*Event_PartitionsReassigned) isEvent_Kind() {}
 
 func (*Event_ReassignmentCompleted) isEvent_Kind() {}
-
-func (*Event_ReassignmentsPlanned) isEvent_Kind() {}
 
 func (*Event_FeaturesUpdated) isEvent_Kind() {}
 
@@ -3002,58 +2955,6 @@ func (x *PartitionsReassigned) GetRefounded() []*Refounded {
 	return nil
 }
 
-type ReassignmentsPlanned struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Partitions    int32                  `protobuf:"varint,1,opt,name=partitions,proto3" json:"partitions,omitempty"` // how many
-	Refounded     []*Refounded           `protobuf:"bytes,2,rep,name=refounded,proto3" json:"refounded,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReassignmentsPlanned) Reset() {
-	*x = ReassignmentsPlanned{}
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[35]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReassignmentsPlanned) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReassignmentsPlanned) ProtoMessage() {}
-
-func (x *ReassignmentsPlanned) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[35]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReassignmentsPlanned.ProtoReflect.Descriptor instead.
-func (*ReassignmentsPlanned) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{35}
-}
-
-func (x *ReassignmentsPlanned) GetPartitions() int32 {
-	if x != nil {
-		return x.Partitions
-	}
-	return 0
-}
-
-func (x *ReassignmentsPlanned) GetRefounded() []*Refounded {
-	if x != nil {
-		return x.Refounded
-	}
-	return nil
-}
-
 // Refounded is a partition whose group could not decide anything any more, and that has another one now.
 type Refounded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3066,7 +2967,7 @@ type Refounded struct {
 
 func (x *Refounded) Reset() {
 	*x = Refounded{}
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[36]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +2979,7 @@ func (x *Refounded) String() string {
 func (*Refounded) ProtoMessage() {}
 
 func (x *Refounded) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[36]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +2992,7 @@ func (x *Refounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refounded.ProtoReflect.Descriptor instead.
 func (*Refounded) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{36}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Refounded) GetTopic() string {
@@ -3125,7 +3026,7 @@ type ReassignmentCompleted struct {
 
 func (x *ReassignmentCompleted) Reset() {
 	*x = ReassignmentCompleted{}
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[37]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3137,7 +3038,7 @@ func (x *ReassignmentCompleted) String() string {
 func (*ReassignmentCompleted) ProtoMessage() {}
 
 func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[37]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3150,7 +3051,7 @@ func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentCompleted.ProtoReflect.Descriptor instead.
 func (*ReassignmentCompleted) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{37}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReassignmentCompleted) GetTopic() *Topic {
@@ -3180,7 +3081,7 @@ type Quorum struct {
 
 func (x *Quorum) Reset() {
 	*x = Quorum{}
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[38]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3093,7 @@ func (x *Quorum) String() string {
 func (*Quorum) ProtoMessage() {}
 
 func (x *Quorum) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[38]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3106,7 @@ func (x *Quorum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
 func (*Quorum) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{38}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Quorum) GetLeader() int32 {
@@ -3249,7 +3150,7 @@ type QuorumMember struct {
 
 func (x *QuorumMember) Reset() {
 	*x = QuorumMember{}
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[39]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3261,7 +3162,7 @@ func (x *QuorumMember) String() string {
 func (*QuorumMember) ProtoMessage() {}
 
 func (x *QuorumMember) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[39]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3274,7 +3175,7 @@ func (x *QuorumMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuorumMember.ProtoReflect.Descriptor instead.
 func (*QuorumMember) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{39}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *QuorumMember) GetReplica() uint64 {
@@ -3335,7 +3236,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[40]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3347,7 +3248,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[40]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3360,7 +3261,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{40}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Standing) GetState() State {
@@ -3451,7 +3352,7 @@ type Founder struct {
 
 func (x *Founder) Reset() {
 	*x = Founder{}
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[41]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3463,7 +3364,7 @@ func (x *Founder) String() string {
 func (*Founder) ProtoMessage() {}
 
 func (x *Founder) ProtoReflect() protoreflect.Message {
-	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[41]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3476,7 +3377,7 @@ func (x *Founder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Founder.ProtoReflect.Descriptor instead.
 func (*Founder) Descriptor() ([]byte, []int) {
-	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{41}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Founder) GetNode() int32 {
@@ -3497,7 +3398,7 @@ var File_chronik_metadata_v1_forward_proto protoreflect.FileDescriptor
 
 const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\n" +
-	"!chronik/metadata/v1/forward.proto\x12\x13chronik.metadata.v1\x1a\"chronik/metadata/v1/metadata.proto\"\xc2\x11\n" +
+	"!chronik/metadata/v1/forward.proto\x12\x13chronik.metadata.v1\x1a\"chronik/metadata/v1/metadata.proto\"\xec\x10\n" +
 	"\bQuestion\x12\x12\n" +
 	"\x04hops\x18\x01 \x01(\rR\x04hops\x12\x1d\n" +
 	"\n" +
@@ -3510,8 +3411,7 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\x11unregister_broker\x18\b \x01(\v2%.chronik.metadata.v1.UnregisterBrokerH\x00R\x10unregisterBroker\x12H\n" +
 	"\rexpect_broker\x18\t \x01(\v2!.chronik.metadata.v1.ExpectBrokerH\x00R\fexpectBroker\x12^\n" +
 	"\x12reassign_partition\x18\n" +
-	" \x01(\v2-.chronik.metadata.v1.ReassignPartitionRequestH\x00R\x11reassignPartition\x12Z\n" +
-	"\x13reassign_partitions\x18\v \x01(\v2'.chronik.metadata.v1.ReassignPartitionsH\x00R\x12reassignPartitions\x12`\n" +
+	" \x01(\v2-.chronik.metadata.v1.ReassignPartitionRequestH\x00R\x11reassignPartition\x12`\n" +
 	"\x15complete_reassignment\x18\f \x01(\v2).chronik.metadata.v1.CompleteReassignmentH\x00R\x14completeReassignment\x129\n" +
 	"\x05drain\x18\r \x01(\v2!.chronik.metadata.v1.DrainRequestH\x00R\x05drain\x12E\n" +
 	"\trebalance\x18\x0e \x01(\v2%.chronik.metadata.v1.RebalanceRequestH\x00R\trebalance\x12^\n" +
@@ -3535,12 +3435,10 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\x0fset_maintenance\x18\x1c \x01(\v2'.chronik.metadata.v1.MaintenanceRequestH\x00R\x0esetMaintenance\x120\n" +
 	"\x13set_automatic_moves\x18\x1d \x01(\bH\x00R\x11setAutomaticMoves\x12L\n" +
 	"\fadd_replicas\x18# \x01(\v2'.chronik.metadata.v1.AddReplicasRequestH\x00R\vaddReplicasB\x06\n" +
-	"\x04kind\"z\n" +
+	"\x04kindJ\x04\b\v\x10\f\"[\n" +
 	"\x14SeatWitnessesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12-\n" +
-	"\x04left\x18\x02 \x03(\v2\x19.chronik.metadata.v1.SeatR\x04left\x12\x19\n" +
-	"\x05avoid\x18\x03 \x01(\x05H\x00R\x05avoid\x88\x01\x01B\b\n" +
-	"\x06_avoid\"\xb0\x02\n" +
+	"\x04left\x18\x02 \x03(\v2\x19.chronik.metadata.v1.SeatR\x04leftJ\x04\b\x03\x10\x04\"\xb0\x02\n" +
 	"\x12CreateTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -3583,12 +3481,11 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x18\n" +
 	"\abrokers\x18\x03 \x03(\x05R\abrokers\x12\x16\n" +
 	"\x06cancel\x18\x04 \x01(\bR\x06cancel\x12&\n" +
-	"\x0fallow_rf_change\x18\x05 \x01(\bR\rallowRfChange\"x\n" +
+	"\x0fallow_rf_change\x18\x05 \x01(\bR\rallowRfChange\"h\n" +
 	"\fDrainRequest\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\x05R\x06broker\x12\x14\n" +
-	"\x05force\x18\x02 \x01(\bR\x05force\x12\x14\n" +
 	"\x05fewer\x18\x03 \x01(\bR\x05fewer\x12$\n" +
-	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMs\"]\n" +
+	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMsJ\x04\b\x02\x10\x03\"]\n" +
 	"\x12MaintenanceRequest\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\x05R\x06broker\x12\x0e\n" +
 	"\x02on\x18\x02 \x01(\bR\x02on\x12\x1f\n" +
@@ -3658,7 +3555,7 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\tnot_begun\x18\x03 \x01(\bR\bnotBegun\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x04R\aversion\x120\n" +
 	"\x05event\x18\x05 \x01(\v2\x1a.chronik.metadata.v1.EventR\x05event\x123\n" +
-	"\x06quorum\x18\x06 \x01(\v2\x1b.chronik.metadata.v1.QuorumR\x06quorum\"\xfc\r\n" +
+	"\x06quorum\x18\x06 \x01(\v2\x1b.chronik.metadata.v1.QuorumR\x06quorum\"\xa0\r\n" +
 	"\x05Event\x12K\n" +
 	"\x0ecluster_formed\x18\x01 \x01(\v2\".chronik.metadata.v1.ClusterFormedH\x00R\rclusterFormed\x12T\n" +
 	"\x11broker_registered\x18\x02 \x01(\v2%.chronik.metadata.v1.BrokerRegisteredH\x00R\x10brokerRegistered\x12N\n" +
@@ -3672,8 +3569,7 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\x16producer_ids_allocated\x18\n" +
 	" \x01(\v2).chronik.metadata.v1.ProducerIdsAllocatedH\x00R\x14producerIdsAllocated\x12`\n" +
 	"\x15partitions_reassigned\x18\v \x01(\v2).chronik.metadata.v1.PartitionsReassignedH\x00R\x14partitionsReassigned\x12c\n" +
-	"\x16reassignment_completed\x18\f \x01(\v2*.chronik.metadata.v1.ReassignmentCompletedH\x00R\x15reassignmentCompleted\x12`\n" +
-	"\x15reassignments_planned\x18\r \x01(\v2).chronik.metadata.v1.ReassignmentsPlannedH\x00R\x14reassignmentsPlanned\x12P\n" +
+	"\x16reassignment_completed\x18\f \x01(\v2*.chronik.metadata.v1.ReassignmentCompletedH\x00R\x15reassignmentCompleted\x12P\n" +
 	"\x10features_updated\x18\x0f \x01(\v2#.chronik.metadata.v1.UpdateFeaturesH\x00R\x0ffeaturesUpdated\x12+\n" +
 	"\x10group_configured\x18\x10 \x01(\tH\x00R\x0fgroupConfigured\x12C\n" +
 	"\facls_altered\x18\x11 \x01(\v2\x1e.chronik.metadata.v1.AlterAclsH\x00R\vaclsAltered\x12W\n" +
@@ -3683,7 +3579,7 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\x19client_metrics_configured\x18\x15 \x01(\tH\x00R\x17clientMetricsConfigured\x12L\n" +
 	"\x0fmembers_altered\x18\x16 \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\x0emembersAltered\x12T\n" +
 	"\x11placement_altered\x18\x17 \x01(\v2%.chronik.metadata.v1.PlacementAlteredH\x00R\x10placementAlteredB\x06\n" +
-	"\x04kindJ\x04\b\x0e\x10\x0fR\x0ffeature_changed\"\x12\n" +
+	"\x04kindJ\x04\b\r\x10\x0eJ\x04\b\x0e\x10\x0fR\x0ffeature_changed\"\x12\n" +
 	"\x10PlacementAltered\".\n" +
 	"\rClusterFormed\x12\x1d\n" +
 	"\n" +
@@ -3716,12 +3612,7 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x02 \x03(\x05R\n" +
 	"partitions\x12<\n" +
-	"\trefounded\x18\x03 \x03(\v2\x1e.chronik.metadata.v1.RefoundedR\trefounded\"t\n" +
-	"\x14ReassignmentsPlanned\x12\x1e\n" +
-	"\n" +
-	"partitions\x18\x01 \x01(\x05R\n" +
-	"partitions\x12<\n" +
-	"\trefounded\x18\x02 \x03(\v2\x1e.chronik.metadata.v1.RefoundedR\trefounded\"S\n" +
+	"\trefounded\x18\x03 \x03(\v2\x1e.chronik.metadata.v1.RefoundedR\trefounded\"S\n" +
 	"\tRefounded\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x12\n" +
@@ -3778,7 +3669,7 @@ func file_chronik_metadata_v1_forward_proto_rawDescGZIP() []byte {
 }
 
 var file_chronik_metadata_v1_forward_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_chronik_metadata_v1_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_chronik_metadata_v1_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_chronik_metadata_v1_forward_proto_goTypes = []any{
 	(State)(0),                       // 0: chronik.metadata.v1.State
 	(*Question)(nil),                 // 1: chronik.metadata.v1.Question
@@ -3816,112 +3707,107 @@ var file_chronik_metadata_v1_forward_proto_goTypes = []any{
 	(*TokensAltered)(nil),            // 33: chronik.metadata.v1.TokensAltered
 	(*CredentialAltered)(nil),        // 34: chronik.metadata.v1.CredentialAltered
 	(*PartitionsReassigned)(nil),     // 35: chronik.metadata.v1.PartitionsReassigned
-	(*ReassignmentsPlanned)(nil),     // 36: chronik.metadata.v1.ReassignmentsPlanned
-	(*Refounded)(nil),                // 37: chronik.metadata.v1.Refounded
-	(*ReassignmentCompleted)(nil),    // 38: chronik.metadata.v1.ReassignmentCompleted
-	(*Quorum)(nil),                   // 39: chronik.metadata.v1.Quorum
-	(*QuorumMember)(nil),             // 40: chronik.metadata.v1.QuorumMember
-	(*Standing)(nil),                 // 41: chronik.metadata.v1.Standing
-	(*Founder)(nil),                  // 42: chronik.metadata.v1.Founder
-	(*RegisterBroker)(nil),           // 43: chronik.metadata.v1.RegisterBroker
-	(*UnregisterBroker)(nil),         // 44: chronik.metadata.v1.UnregisterBroker
-	(*ExpectBroker)(nil),             // 45: chronik.metadata.v1.ExpectBroker
-	(*ReassignPartitions)(nil),       // 46: chronik.metadata.v1.ReassignPartitions
-	(*CompleteReassignment)(nil),     // 47: chronik.metadata.v1.CompleteReassignment
-	(*AllocateProducerIds)(nil),      // 48: chronik.metadata.v1.AllocateProducerIds
-	(*AlterCredential)(nil),          // 49: chronik.metadata.v1.AlterCredential
-	(*Token)(nil),                    // 50: chronik.metadata.v1.Token
-	(*AlterMembers)(nil),             // 51: chronik.metadata.v1.AlterMembers
-	(*Seat)(nil),                     // 52: chronik.metadata.v1.Seat
-	(*Reassignment)(nil),             // 53: chronik.metadata.v1.Reassignment
-	(*Assignment)(nil),               // 54: chronik.metadata.v1.Assignment
-	(*Succession)(nil),               // 55: chronik.metadata.v1.Succession
-	(*Acl)(nil),                      // 56: chronik.metadata.v1.Acl
-	(*EntityPart)(nil),               // 57: chronik.metadata.v1.EntityPart
-	(*Broker)(nil),                   // 58: chronik.metadata.v1.Broker
-	(*Expected)(nil),                 // 59: chronik.metadata.v1.Expected
-	(*Topic)(nil),                    // 60: chronik.metadata.v1.Topic
-	(*UpdateFeatures)(nil),           // 61: chronik.metadata.v1.UpdateFeatures
-	(*AlterAcls)(nil),                // 62: chronik.metadata.v1.AlterAcls
-	(*Quota)(nil),                    // 63: chronik.metadata.v1.Quota
+	(*Refounded)(nil),                // 36: chronik.metadata.v1.Refounded
+	(*ReassignmentCompleted)(nil),    // 37: chronik.metadata.v1.ReassignmentCompleted
+	(*Quorum)(nil),                   // 38: chronik.metadata.v1.Quorum
+	(*QuorumMember)(nil),             // 39: chronik.metadata.v1.QuorumMember
+	(*Standing)(nil),                 // 40: chronik.metadata.v1.Standing
+	(*Founder)(nil),                  // 41: chronik.metadata.v1.Founder
+	(*RegisterBroker)(nil),           // 42: chronik.metadata.v1.RegisterBroker
+	(*UnregisterBroker)(nil),         // 43: chronik.metadata.v1.UnregisterBroker
+	(*ExpectBroker)(nil),             // 44: chronik.metadata.v1.ExpectBroker
+	(*CompleteReassignment)(nil),     // 45: chronik.metadata.v1.CompleteReassignment
+	(*AllocateProducerIds)(nil),      // 46: chronik.metadata.v1.AllocateProducerIds
+	(*AlterCredential)(nil),          // 47: chronik.metadata.v1.AlterCredential
+	(*Token)(nil),                    // 48: chronik.metadata.v1.Token
+	(*AlterMembers)(nil),             // 49: chronik.metadata.v1.AlterMembers
+	(*Seat)(nil),                     // 50: chronik.metadata.v1.Seat
+	(*Reassignment)(nil),             // 51: chronik.metadata.v1.Reassignment
+	(*Assignment)(nil),               // 52: chronik.metadata.v1.Assignment
+	(*Succession)(nil),               // 53: chronik.metadata.v1.Succession
+	(*Acl)(nil),                      // 54: chronik.metadata.v1.Acl
+	(*EntityPart)(nil),               // 55: chronik.metadata.v1.EntityPart
+	(*Broker)(nil),                   // 56: chronik.metadata.v1.Broker
+	(*Expected)(nil),                 // 57: chronik.metadata.v1.Expected
+	(*Topic)(nil),                    // 58: chronik.metadata.v1.Topic
+	(*UpdateFeatures)(nil),           // 59: chronik.metadata.v1.UpdateFeatures
+	(*AlterAcls)(nil),                // 60: chronik.metadata.v1.AlterAcls
+	(*Quota)(nil),                    // 61: chronik.metadata.v1.Quota
 }
 var file_chronik_metadata_v1_forward_proto_depIdxs = []int32{
 	3,  // 0: chronik.metadata.v1.Question.create_topic:type_name -> chronik.metadata.v1.CreateTopicRequest
 	4,  // 1: chronik.metadata.v1.Question.delete_topic:type_name -> chronik.metadata.v1.DeleteTopicRequest
 	6,  // 2: chronik.metadata.v1.Question.create_partitions:type_name -> chronik.metadata.v1.CreatePartitionsRequest
 	7,  // 3: chronik.metadata.v1.Question.alter_config:type_name -> chronik.metadata.v1.AlterConfigRequest
-	43, // 4: chronik.metadata.v1.Question.register_broker:type_name -> chronik.metadata.v1.RegisterBroker
-	44, // 5: chronik.metadata.v1.Question.unregister_broker:type_name -> chronik.metadata.v1.UnregisterBroker
-	45, // 6: chronik.metadata.v1.Question.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
+	42, // 4: chronik.metadata.v1.Question.register_broker:type_name -> chronik.metadata.v1.RegisterBroker
+	43, // 5: chronik.metadata.v1.Question.unregister_broker:type_name -> chronik.metadata.v1.UnregisterBroker
+	44, // 6: chronik.metadata.v1.Question.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
 	9,  // 7: chronik.metadata.v1.Question.reassign_partition:type_name -> chronik.metadata.v1.ReassignPartitionRequest
-	46, // 8: chronik.metadata.v1.Question.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
-	47, // 9: chronik.metadata.v1.Question.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
-	10, // 10: chronik.metadata.v1.Question.drain:type_name -> chronik.metadata.v1.DrainRequest
-	14, // 11: chronik.metadata.v1.Question.rebalance:type_name -> chronik.metadata.v1.RebalanceRequest
-	48, // 12: chronik.metadata.v1.Question.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
-	16, // 13: chronik.metadata.v1.Question.describe_quorum:type_name -> chronik.metadata.v1.DescribeQuorumRequest
-	17, // 14: chronik.metadata.v1.Question.update_features:type_name -> chronik.metadata.v1.UpdateFeaturesRequest
-	19, // 15: chronik.metadata.v1.Question.create_acls:type_name -> chronik.metadata.v1.CreateAclsRequest
-	20, // 16: chronik.metadata.v1.Question.delete_acls:type_name -> chronik.metadata.v1.DeleteAclsRequest
-	12, // 17: chronik.metadata.v1.Question.succeed:type_name -> chronik.metadata.v1.SucceedRequest
-	2,  // 18: chronik.metadata.v1.Question.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnessesRequest
-	49, // 19: chronik.metadata.v1.Question.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
-	21, // 20: chronik.metadata.v1.Question.alter_quota:type_name -> chronik.metadata.v1.AlterQuotaRequest
-	50, // 21: chronik.metadata.v1.Question.create_token:type_name -> chronik.metadata.v1.Token
-	22, // 22: chronik.metadata.v1.Question.limit_token:type_name -> chronik.metadata.v1.LimitTokenRequest
-	51, // 23: chronik.metadata.v1.Question.alter_members:type_name -> chronik.metadata.v1.AlterMembers
-	11, // 24: chronik.metadata.v1.Question.set_maintenance:type_name -> chronik.metadata.v1.MaintenanceRequest
-	15, // 25: chronik.metadata.v1.Question.add_replicas:type_name -> chronik.metadata.v1.AddReplicasRequest
-	52, // 26: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
-	53, // 27: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
-	5,  // 28: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
-	54, // 29: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
-	8,  // 30: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
-	13, // 31: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
-	55, // 32: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
-	18, // 33: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
-	56, // 34: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
-	24, // 35: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
-	57, // 36: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
-	23, // 37: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
-	26, // 38: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
-	39, // 39: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
-	28, // 40: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
-	29, // 41: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
-	58, // 42: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
-	59, // 43: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
-	60, // 44: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
-	60, // 45: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
-	30, // 46: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
-	60, // 47: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
-	31, // 48: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
-	32, // 49: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
-	35, // 50: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
-	38, // 51: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
-	36, // 52: chronik.metadata.v1.Event.reassignments_planned:type_name -> chronik.metadata.v1.ReassignmentsPlanned
-	61, // 53: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
-	62, // 54: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
-	34, // 55: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
-	63, // 56: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
-	33, // 57: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
-	51, // 58: chronik.metadata.v1.Event.members_altered:type_name -> chronik.metadata.v1.AlterMembers
-	27, // 59: chronik.metadata.v1.Event.placement_altered:type_name -> chronik.metadata.v1.PlacementAltered
-	58, // 60: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
-	58, // 61: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
-	60, // 62: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
-	60, // 63: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
-	60, // 64: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
-	37, // 65: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
-	37, // 66: chronik.metadata.v1.ReassignmentsPlanned.refounded:type_name -> chronik.metadata.v1.Refounded
-	60, // 67: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
-	40, // 68: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
-	0,  // 69: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
-	42, // 70: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
-	71, // [71:71] is the sub-list for method output_type
-	71, // [71:71] is the sub-list for method input_type
-	71, // [71:71] is the sub-list for extension type_name
-	71, // [71:71] is the sub-list for extension extendee
-	0,  // [0:71] is the sub-list for field type_name
+	45, // 8: chronik.metadata.v1.Question.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
+	10, // 9: chronik.metadata.v1.Question.drain:type_name -> chronik.metadata.v1.DrainRequest
+	14, // 10: chronik.metadata.v1.Question.rebalance:type_name -> chronik.metadata.v1.RebalanceRequest
+	46, // 11: chronik.metadata.v1.Question.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
+	16, // 12: chronik.metadata.v1.Question.describe_quorum:type_name -> chronik.metadata.v1.DescribeQuorumRequest
+	17, // 13: chronik.metadata.v1.Question.update_features:type_name -> chronik.metadata.v1.UpdateFeaturesRequest
+	19, // 14: chronik.metadata.v1.Question.create_acls:type_name -> chronik.metadata.v1.CreateAclsRequest
+	20, // 15: chronik.metadata.v1.Question.delete_acls:type_name -> chronik.metadata.v1.DeleteAclsRequest
+	12, // 16: chronik.metadata.v1.Question.succeed:type_name -> chronik.metadata.v1.SucceedRequest
+	2,  // 17: chronik.metadata.v1.Question.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnessesRequest
+	47, // 18: chronik.metadata.v1.Question.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
+	21, // 19: chronik.metadata.v1.Question.alter_quota:type_name -> chronik.metadata.v1.AlterQuotaRequest
+	48, // 20: chronik.metadata.v1.Question.create_token:type_name -> chronik.metadata.v1.Token
+	22, // 21: chronik.metadata.v1.Question.limit_token:type_name -> chronik.metadata.v1.LimitTokenRequest
+	49, // 22: chronik.metadata.v1.Question.alter_members:type_name -> chronik.metadata.v1.AlterMembers
+	11, // 23: chronik.metadata.v1.Question.set_maintenance:type_name -> chronik.metadata.v1.MaintenanceRequest
+	15, // 24: chronik.metadata.v1.Question.add_replicas:type_name -> chronik.metadata.v1.AddReplicasRequest
+	50, // 25: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
+	51, // 26: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
+	5,  // 27: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
+	52, // 28: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
+	8,  // 29: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
+	13, // 30: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
+	53, // 31: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
+	18, // 32: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
+	54, // 33: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
+	24, // 34: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
+	55, // 35: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
+	23, // 36: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
+	26, // 37: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
+	38, // 38: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
+	28, // 39: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
+	29, // 40: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
+	56, // 41: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
+	57, // 42: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
+	58, // 43: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
+	58, // 44: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
+	30, // 45: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
+	58, // 46: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
+	31, // 47: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
+	32, // 48: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
+	35, // 49: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
+	37, // 50: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
+	59, // 51: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
+	60, // 52: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
+	34, // 53: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
+	61, // 54: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
+	33, // 55: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
+	49, // 56: chronik.metadata.v1.Event.members_altered:type_name -> chronik.metadata.v1.AlterMembers
+	27, // 57: chronik.metadata.v1.Event.placement_altered:type_name -> chronik.metadata.v1.PlacementAltered
+	56, // 58: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
+	56, // 59: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
+	58, // 60: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
+	58, // 61: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
+	58, // 62: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
+	36, // 63: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
+	58, // 64: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
+	39, // 65: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
+	0,  // 66: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
+	41, // 67: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_chronik_metadata_v1_forward_proto_init() }
@@ -3939,7 +3825,6 @@ func file_chronik_metadata_v1_forward_proto_init() {
 		(*Question_UnregisterBroker)(nil),
 		(*Question_ExpectBroker)(nil),
 		(*Question_ReassignPartition)(nil),
-		(*Question_ReassignPartitions)(nil),
 		(*Question_CompleteReassignment)(nil),
 		(*Question_Drain)(nil),
 		(*Question_Rebalance)(nil),
@@ -3960,7 +3845,6 @@ func file_chronik_metadata_v1_forward_proto_init() {
 		(*Question_SetAutomaticMoves)(nil),
 		(*Question_AddReplicas)(nil),
 	}
-	file_chronik_metadata_v1_forward_proto_msgTypes[1].OneofWrappers = []any{}
 	file_chronik_metadata_v1_forward_proto_msgTypes[4].OneofWrappers = []any{}
 	file_chronik_metadata_v1_forward_proto_msgTypes[23].OneofWrappers = []any{}
 	file_chronik_metadata_v1_forward_proto_msgTypes[25].OneofWrappers = []any{
@@ -3976,7 +3860,6 @@ func file_chronik_metadata_v1_forward_proto_init() {
 		(*Event_ProducerIdsAllocated)(nil),
 		(*Event_PartitionsReassigned)(nil),
 		(*Event_ReassignmentCompleted)(nil),
-		(*Event_ReassignmentsPlanned)(nil),
 		(*Event_FeaturesUpdated)(nil),
 		(*Event_GroupConfigured)(nil),
 		(*Event_AclsAltered)(nil),
@@ -3993,7 +3876,7 @@ func file_chronik_metadata_v1_forward_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_chronik_metadata_v1_forward_proto_rawDesc), len(file_chronik_metadata_v1_forward_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   42,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

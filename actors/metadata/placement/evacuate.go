@@ -107,8 +107,8 @@ func (m *model) reportBlocked(n *node, causes *[causeCount]blocked) {
 }
 
 // forced reports whether a drain may end in an unclean recovery, which needs the new assignment of the
-// partitions without a leader. A broker of an older version does not say whether it forces a drain.
-func (n *node) forced() bool { return n.ForceAfter > 0 || n.Unstored != nil && n.FewerReplicas }
+// partitions without a leader.
+func (n *node) forced() bool { return n.ForceAfter > 0 }
 
 // moveOff moves the replica on a node to another one, and reports whether it could. With fewer it drops the
 // replica if every node that stays in the cluster and runs has one already.

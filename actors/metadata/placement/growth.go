@@ -37,10 +37,7 @@ func (m *model) grow() {
 				lacking.add(p, m.growPartition(p, min(factor, staying), min(int(p.DesiredReplicas), staying)))
 			}
 		}
-		// An older node ignores Obstacle.Growth, and would hold up a rolling upgrade as unhealthy.
-		if m.Image.Reads(image.PolicyFormat) {
-			m.obstacles = append(m.obstacles, lacking.obstacles()...)
-		}
+		m.obstacles = append(m.obstacles, lacking.obstacles()...)
 	}
 }
 
@@ -136,17 +133,4 @@ func Growing(i *image.Image) (partitions int, topics []string) {
 		}
 	}
 	return partitions, topics
-}
-
-// GrowAtOnce returns all moves that give the partitions their default replication factor, for a cluster that
-// cannot store the intent. It skips partitions that are being reassigned by hand.
-func GrowAtOnce(in Input) []Move {
-	m := newModel(in, in.Image.PartitionCount()+1)
-	for p := range m.each {
-		if !p.Reassigning() || p.Reason != image.ByHand {
-			factor, _ := kafkaconfig.ReplicationFactor(in.Configs, p.topic.Name)
-			m.addReplicas(p, factor-len(p.replicas), image.ByHand)
-		}
-	}
-	return m.moves
 }

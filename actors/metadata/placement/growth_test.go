@@ -7,7 +7,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
@@ -124,20 +123,6 @@ func TestAnExcludedNodeIsTheLastResortAndStallsNothing(t *testing.T) {
 	if shares := c.shares(); shares[3].replicas != 30 || shares[3].leaders != 0 || shares[4].bytes != 20*gib {
 		t.Errorf("the excluded node has %+v, and the new one %+v", shares[3], shares[4])
 	}
-}
-
-func TestGrowthObstaclesWaitForTheUpgrade(t *testing.T) {
-	c := newCluster(t, "-")
-	c.settings.Automatic = false
-	c.createSoleCopies(image.OffsetsTopic)
-	older := features.Registered()
-	older[features.Format] = features.Range{Min: 1, Max: image.PolicyFormat - 1}
-	c.do(controller.RegisterBroker{ID: 2, Features: older})
-	if got := c.settle().Obstacles; len(got) > 0 {
-		t.Errorf("got the obstacles %v, want none", got)
-	}
-	c.register(2, '-')
-	c.expectObstacle("lack replicas")
 }
 
 func TestOnlyTopicsFromBeforeTheGrowthKeepTheirMinInsync(t *testing.T) {

@@ -77,9 +77,7 @@ func newModel(in Input, limit int) *model {
 	brokers := in.Image.Brokers()
 	for at, rack := range rackNumbers(brokers) {
 		n := &node{Node: in.Nodes[brokers[at].ID], Lifecycle: brokers[at].Lifecycle, id: brokers[at].ID, rack: rack}
-		if n.excluded = in.Image.Excluded(n.id); n.Unstored != nil {
-			n.Lifecycle = *n.Unstored
-		}
+		n.excluded = in.Image.Excluded(n.id)
 		n.nodeDisks, n.inRack = newNodeDisks(n.Node, in.DiskPercent), new(rackLeaders)
 		m.nodes, m.byID[n.id] = append(m.nodes, n), n
 		if n.inRack = m.nodes[rack].inRack; n.mayLead() {

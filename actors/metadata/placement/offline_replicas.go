@@ -94,7 +94,7 @@ func (m *model) diskFailed(p *partition, id image.ReplicaID) bool {
 // A renewal gives the old replica up at once. That loses nothing, because the leader is elsewhere and has
 // every acknowledged record. A quorum without the old replica is needed to add the new one.
 func (m *model) renews(p *partition, n *node, id image.ReplicaID) bool {
-	if !m.diskFailed(p, id) || !m.Image.Reads(image.PolicyFormat) || !n.fits(p) {
+	if !m.diskFailed(p, id) || !n.fits(p) {
 		return false
 	}
 	voters, working := slices.Concat(p.Replicas, p.Witnesses()), 0

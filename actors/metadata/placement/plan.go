@@ -44,8 +44,6 @@ type Node struct {
 	Fitness   Fitness
 	// Rearranging says that it moves replicas between its shards, or has yet to see the last intent.
 	Rearranging bool
-	// Unstored replaces the state in the image, for a drain that could not be stored. It is usually nil.
-	Unstored *image.Lifecycle
 }
 
 // Fitness says how much work the health of a running broker allows.
@@ -152,16 +150,6 @@ func Reconcile(in Input) Plan {
 		return move.Kind != Renewal && slices.Equal(move.From, move.To)
 	})
 	return plan
-}
-
-// RebalanceAtOnce returns all moves that correct the racks and even out the replicas and preferred leaders.
-func RebalanceAtOnce(in Input) []Move {
-	m := newModel(in, in.Image.PartitionCount()+1)
-	m.spreadOverRacks()
-	m.replicaBalancer(otherRack).run()
-	m.replicaBalancer(sameNode).run()
-	m.leaderBalancer().run()
-	return m.moves
 }
 
 // ByTopic groups moves by their topic, and keeps their order.

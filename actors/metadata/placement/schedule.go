@@ -41,10 +41,9 @@ func (m *model) startsRenewal(to *node) bool {
 // progress are left out, because they may never end.
 func (m *model) runningMoves() map[*node]int {
 	busy := make(map[*node]int)
-	reasonsKnown := m.Image.Reads(image.PlacementFormat)
 	for index := range m.partitions {
 		p := &m.partitions[index]
-		if len(p.Adding) == 0 || reasonsKnown && p.Reason == image.ByHand || !m.led(p) {
+		if len(p.Adding) == 0 || p.Reason == image.ByHand || !m.led(p) {
 			continue
 		}
 		for _, replica := range p.Adding {
@@ -59,7 +58,7 @@ func (m *model) runningMoves() map[*node]int {
 
 // mayBeFull reports whether a node has not answered the question whether it has room for a partition.
 func (m *model) mayBeFull(n *node, p *partition) bool {
-	return p.Bytes > 0 && !n.Measured && n.Disk.Total == 0 && m.Image.Broker(n.id).Reads(image.PlacementFormat)
+	return p.Bytes > 0 && !n.Measured && n.Disk.Total == 0
 }
 
 // starts reports whether a move can start, and if so counts it in busy.

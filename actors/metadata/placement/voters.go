@@ -25,7 +25,7 @@ func Voters(i *image.Image, without func(image.ReplicaID) bool) (voters, learner
 	chosen := slices.DeleteFunc(slices.Clone(all), func(b *image.Broker) bool {
 		return without != nil && without(b.Replica())
 	})
-	if i.Reads(image.PlacementFormat) { // a leader of an older version would change the voters back
+	if i.AllRegistered() { // Until then the racks are not known.
 		running := slices.DeleteFunc(slices.Clone(chosen), func(b *image.Broker) bool { return b.Failed })
 		if len(running) >= minVoters {
 			chosen = running

@@ -8,9 +8,6 @@ import (
 
 // placeWitnesses assigns the missing witnesses, and replaces those that are on the wrong node or rack.
 func (m *model) placeWitnesses() {
-	if !m.Image.Reads(image.WitnessFormat) {
-		return
-	}
 	for p := range m.each {
 		if p.move == 0 && len(p.replicas) == image.ReplicasWithWitness {
 			m.placeWitness(p)

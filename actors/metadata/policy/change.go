@@ -33,14 +33,13 @@ type Plan struct {
 	OldState *State
 }
 
-var errNotStored = errors.New("the settings of the cluster can be changed as soon as all nodes have " +
-	"started with this version or a newer one")
+var errNotStored = errors.New("the settings of the cluster can be changed as soon as all nodes have started")
 
 // Plan checks a change. Its errors are worded for operators.
 func (v *View) Plan(change Change) (Plan, error) {
 	in := inputs{caughtUp: true, image: v.metadata.Image(), heard: v.heard.Load()}
 	s := v.derive(in)
-	if !s.IsStored() || !in.image.Reads(image.PolicyFormat) || s.Err != nil {
+	if !s.IsStored() || s.Err != nil {
 		return Plan{}, errNotStored
 	}
 	stored, requests, err := s.prepare(change)

@@ -26,7 +26,7 @@ type Declaration struct {
 	Rescue bool `json:"rescue,omitempty"`
 	// New says that the node has begun with an empty data directory, so it has never applied its defaults.
 	New bool `json:"new,omitempty"`
-	// Partial says that only the listeners and some values are known, as of a node with an older version.
+	// Partial says that only the listeners are known, as of a node that has not answered.
 	Partial bool `json:"partial,omitempty"`
 }
 
@@ -120,9 +120,9 @@ func onLoopback(address string) bool {
 	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
-// partialDeclaration describes a node by its registration, which may be nil, and the values that it reports.
-func partialDeclaration(broker *image.Broker, values map[string]string) Declaration {
-	d := Declaration{Partial: true, Values: values}
+// partialDeclaration describes a node by its registration, which may be nil.
+func partialDeclaration(broker *image.Broker) Declaration {
+	d := Declaration{Partial: true}
 	if broker == nil {
 		d.Exempt = []string{keyProtocol}
 		return d
@@ -161,20 +161,6 @@ func (d Declaration) after(earlier Declaration) Declaration {
 	}
 	if slices.ContainsFunc(d.Features, isBucket) {
 		d.Bucket = cmp.Or(d.Bucket, earlier.Bucket)
-	}
-	return d
-}
-
-// OfOlderVersion returns the declaration of a node that applies only its own file. values are the settings
-// that it has reported, and static its static broker configs, which leave out the defaults.
-func OfOlderVersion(values, static map[string]string) Declaration {
-	d := Declaration{Partial: true, Values: cloned(values)}
-	for key, r := range rules {
-		if value, set := static[r.kafka]; set && !r.grows {
-			d.Values[key] = r.fromKafka(key, value)
-		} else if r.kafka != "" && !r.grows {
-			d.Values[key] = defaults.Get(key)
-		}
 	}
 	return d
 }

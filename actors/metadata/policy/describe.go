@@ -172,10 +172,6 @@ func (s *State) nodeProblems(i *image.Image) (problems []string) {
 			problems = append(problems, fmt.Sprintf("every program on the machine of node %d may do everything "+
 				"through the listener %s; remove it", id, RescueListener))
 		}
-		if broker := i.Broker(id); s.IsStored() && broker != nil && !broker.Reads(image.PolicyFormat) {
-			problems = append(problems, fmt.Sprintf("node %d runs an older version, which applies its own file in "+
-				"place of the settings of the cluster; upgrade it", id))
-		}
 	}
 	return problems
 }
@@ -188,7 +184,7 @@ func (s *State) HasProblem(node int32, listener string) bool {
 }
 
 // partialFeatures names the features that only some nodes have, and that are not required yet. The status
-// compares the listeners themselves by the registrations, which older versions have too.
+// compares the listeners themselves by the registrations.
 func (p *Policy) partialFeatures() (warnings []string) {
 	having := map[Feature][]int32{}
 	for _, id := range slices.Sorted(maps.Keys(p.Nodes)) {

@@ -20,7 +20,7 @@
 //	policy.excluded.ID   "true" for each node that is excluded
 //	Kafka's names        the static broker configs of cluster scope; empty for a default
 //
-// Nothing is stored until all nodes read image.PolicyFormat. Until then each node derives a provisional
+// Nothing is stored until all nodes have registered and answered. Until then each node derives a provisional
 // policy from the declarations that it has heard, by the rule that also gives the first stored one.
 //
 // The package sends nothing; actors/ops/policyactor does. It is imported by that package, by actors/broker

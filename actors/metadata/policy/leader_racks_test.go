@@ -6,7 +6,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
@@ -21,13 +20,6 @@ func (c *cluster) prefers(configs image.Configs, want ...string) {
 			c.Errorf("node %d prefers %q for a topic with %v, want %q", id, got, configs, want)
 		}
 	}
-}
-
-// goBack registers a node as release 0.4.0 does.
-func (c *cluster) goBack(id int32) {
-	older := controller.RegisterBroker{ID: id, Directory: [16]byte{byte(id)}, Features: features.Registered()}
-	older.Features[features.Format] = features.Range{Min: 1, Max: image.SalvageFormat - 1}
-	c.submit(older)
 }
 
 // storeAsOlderVersion stores the policy without the broker config, as release 0.4.0 does.
@@ -65,25 +57,11 @@ func TestAllNodesPreferTheSameRacks(t *testing.T) {
 	c.prefers(nil)
 }
 
-func TestTheDefaultRacksWaitForTheLastUpgrade(t *testing.T) {
-	c := newCluster(t, nil, nil, nil)
-	c.goBack(3)
-	_, err := c.views[1].Plan(Change{Key: leaderRacks, Value: "east"})
-	contains(t, err, "as soon as all brokers")
-
-	c.start(1, file{leaderRacks: "east"})
-	c.start(2, file{leaderRacks: "east"})
-	c.prefers(nil)
+func TestAnUpgradeRestoresTheBrokerConfigOfTheDefaultRacks(t *testing.T) {
+	east := file{leaderRacks: "east"}
+	c := newCluster(t, east, east, east)
 	c.storeAsOlderVersion()
-	c.start(3, file{leaderRacks: "east"})
-	c.prefers(nil, "east")
-
-	// This upgrade leaves the document as it is, and still has to restore the broker config.
-	c.start(3, nil)
-	c.goBack(3)
-	c.prefers(nil)
-	c.storeAsOlderVersion()
-	c.start(3, nil)
+	c.start(3, east)
 	c.prefers(nil, "east")
 }
 

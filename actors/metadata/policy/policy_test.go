@@ -151,14 +151,6 @@ func TestAnUpgradeDeletesNoMoreThanAnyNodeDid(t *testing.T) {
 	c.applies(retentionTime, "unlimited")
 	c.introduce().applies(retentionTime, "7d")
 	contains(t, c.state(3).Missing, "remote.url")
-
-	c = unstored(t, false, short, nil)
-	c.views[1].Hear(func(heard *Heard) {
-		heard.Peers[2] = OfOlderVersion(nil, map[string]string{"log.retention.ms": "864000000"})
-	})
-	if state := c.state(1); state.Unstored || state.Config.Get(retentionTime) != "10d" {
-		t.Errorf("beside an older version: got %s, to be stored: %v", state.Policy.encode(), state.Unstored)
-	}
 }
 
 func TestTheStatusNamesNodesAndValues(t *testing.T) {

@@ -107,8 +107,8 @@ func (v *View) derive(in inputs) *State {
 		s.deriveProvisional(in)
 	}
 	s.apply()
-	if stored != nil && s.Err == nil && in.caughtUp && in.image.Reads(image.SalvageFormat) {
-		// When release 0.4.0 stores the policy, it keeps the setting in the document but drops the broker config.
+	if stored != nil && s.Err == nil && in.caughtUp {
+		// A policy that release 0.4.0 has stored has the setting in the document, but lacks the broker config.
 		s.Unstored = s.Unstored || stored[kafka.LeaderRacks] != s.Static[kafka.LeaderRacks]
 	}
 	return s
@@ -128,7 +128,7 @@ func Members(i *image.Image) []int32 {
 // keep records for longer than all others, so no default deletes anything until it has.
 func (s *State) deriveProvisional(in inputs) {
 	nodes := map[int32]Declaration{s.Config.NodeID: s.Own}
-	s.Unstored = s.Err == nil && in.image.Reads(image.PolicyFormat)
+	s.Unstored = s.Err == nil && in.image.AllRegistered()
 	for _, id := range Members(in.image) {
 		d, heard := in.heard.Peers[id]
 		if id == s.Config.NodeID {
@@ -136,9 +136,7 @@ func (s *State) deriveProvisional(in inputs) {
 		}
 		if !heard {
 			s.unheard = append(s.unheard, id)
-		}
-		if !heard || d.Partial {
-			d, s.Unstored = partialDeclaration(in.image.Broker(id), d.Values), false
+			d, s.Unstored = partialDeclaration(in.image.Broker(id)), false
 		}
 		nodes[id] = d
 	}

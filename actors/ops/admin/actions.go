@@ -74,8 +74,7 @@ func (m AddNode) check() error {
 }
 
 // RemoveNode removes a node: its replicas are moved to other nodes, then it leaves the cluster. The error is
-// ErrStored until then. While a node runs an older version it is only ErrUnderWay, and the removal advances
-// only as long as the request is repeated.
+// ErrStored until then.
 type RemoveNode struct {
 	ID int32 `json:"node_id"`
 	// Force also gives up data that only this node has, if it does not answer: it will not come back.

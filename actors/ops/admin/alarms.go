@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 	"github.com/chronik-go/chronik/internal/events"
 )
 
@@ -14,7 +13,7 @@ import (
 type Alarm struct {
 	// Key identifies the cause, such as "unreachable/3". It stays the same while the consequences change.
 	Key          string      `json:"key"`
-	Kind         events.Kind `json:"kind,omitempty"` // An older version leaves it out.
+	Kind         events.Kind `json:"kind,omitempty"`
 	Text         string      `json:"text"`
 	Consequences []string    `json:"consequences,omitempty"`
 	Advice       string      `json:"advice,omitempty"`
@@ -46,8 +45,7 @@ func (a Alarm) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// ReportedKey begins the keys of the alarms that a component reports. The console of an older node shows
-// these alarms as they are, and derives all others itself.
+// ReportedKey begins the keys of the alarms that a component reports.
 const ReportedKey = "reported/"
 
 // For returns a copy of the alarm for each text that a component reports. Without a key, the text serves as
@@ -73,7 +71,7 @@ type Findings struct {
 	BrokenLinks  map[int32]string `json:"broken_links,omitempty"` // the error of each link that is not up
 	Alarms       []Alarm          `json:"alarms,omitempty"`
 	Scrub        *ScrubStatus     `json:"scrub,omitempty"`
-	Downgrade    downgrade.Limit  `json:"downgrade,omitzero"`
+
 	// List is the whole list of problems. It is sent while a peer MissesNews, which shows it as its own.
 	List    []Alarm `json:"list,omitempty"`
 	Missing bool    `json:"-"` // The node is linked, and its findings are overdue.

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// StopQuery holds the parameters of GET /admin/can-stop. A node of version 0.4.0 ignores them.
+// StopQuery holds the parameters of GET /admin/can-stop.
 type StopQuery struct {
 	// Wait is how long the caller keeps asking in all. If it is not 0, the node takes a turn to stop.
 	Wait time.Duration

@@ -19,8 +19,6 @@ type healthAnswer struct {
 	Reason string `json:"reason,omitempty"`
 	// ClusterID lets a command check that it has reached the right cluster before it sends credentials.
 	ClusterID string `json:"cluster_id,omitempty"`
-	// Oldest is downgrade.Limit.Known, for a request with include=downgrade.
-	Oldest string `json:"oldest_release,omitempty"`
 }
 
 // healthz leaves the cause to the log, because the route is public and the cause may name a topic.
@@ -54,9 +52,6 @@ func commandLine(w http.ResponseWriter, _ *http.Request) {
 func adminHealth(o *Options, w http.ResponseWriter, r *http.Request) {
 	node := o.Status()
 	answer := healthAnswer{Status: "healthy", NodeID: node.NodeID, ClusterID: node.ClusterID}
-	if node.Downgrade != nil && r.URL.Query().Get("include") == "downgrade" {
-		answer.Oldest = string(node.Downgrade.Known)
-	}
 	status := http.StatusOK
 	if err := o.Ready(); err != nil {
 		answer.Status, answer.Reason, status = "starting", err.Error(), http.StatusServiceUnavailable

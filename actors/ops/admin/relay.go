@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -22,8 +21,7 @@ import (
 const (
 	// nodeParameter names the node that is to serve a request.
 	nodeParameter = "node"
-	// NodeHeader says which node a response is from, if the call has named one. A version that does not know the
-	// parameter answers for itself, without the header.
+	// NodeHeader says which node a response is from, if the call has named one.
 	NodeHeader = "X-Chronik-Node"
 
 	relayTimeout     = 25 * time.Second // below writeTimeout, so that the timeout can still be reported
@@ -38,9 +36,9 @@ const (
 	hostHeader      = "X-Chronik-Host"
 )
 
-// relayMethod carries a relayed request. An older version accepts only GET.
+// relayMethod carries a relayed request.
 var relayMethod = link.Method[*http.Request, *http.Response]{
-	Service: link.ServicePages, Timeout: relayTimeout, TooOld: link.RefusedWith("changes are not passed on"),
+	Service: link.ServicePages, Timeout: relayTimeout,
 	Request:  httpCodec(http.ReadRequest),
 	Response: httpCodec(func(r *bufio.Reader) (*http.Response, error) { return http.ReadResponse(r, nil) }),
 }
@@ -76,11 +74,7 @@ func (o *Options) relay(w http.ResponseWriter, r *http.Request, local http.Handl
 	}
 	answer, err := o.callPeer(r.Context(), int32(id), request)
 	if err != nil {
-		text := fmt.Sprintf("node %d does not answer: %v", id, err)
-		if errors.Is(err, link.ErrTooOld) {
-			text = fmt.Sprintf("node %d runs an older version, which does not have %s", id, r.Pattern)
-		}
-		http.Error(w, text, http.StatusBadGateway)
+		http.Error(w, fmt.Sprintf("node %d does not answer: %v", id, err), http.StatusBadGateway)
 		return
 	}
 	for _, name := range []string{"Content-Type", "Content-Encoding", "X-Content-Type-Options"} {

@@ -170,9 +170,6 @@ func (o *Options) relayFaults(r *http.Request, node int32, call faultCall) ([]Ar
 		return answer.Faults, nil
 	case err == nil:
 		return nil, &refusal{status: response.StatusCode, answer: answer.Message}
-	case response != nil && response.StatusCode == http.StatusNotFound:
-		text := fmt.Sprintf("node %d runs an older version, which has no faults on requests", node)
-		return nil, &refusal{status: http.StatusNotFound, answer: text}
 	}
 	text := fmt.Sprintf("node %d does not answer: %v", node, err)
 	return nil, &refusal{status: http.StatusBadGateway, answer: text}

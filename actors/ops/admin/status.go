@@ -3,7 +3,6 @@ package admin
 import (
 	"time"
 
-	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -31,7 +30,7 @@ type Status struct {
 	Disk          Disk    `json:"disk"`
 	Traffic       Traffic `json:"traffic"`
 
-	// Disks has the directories of data_dirs, beginning with data_dir. An older version leaves it out.
+	// Disks has the directories of data_dirs, beginning with data_dir.
 	Disks []DataDir `json:"disks,omitempty"`
 	// PinnedReplicas has the present shard of each replica that was placed by hand, by the partition's name.
 	PinnedReplicas map[string]string `json:"pinned_replicas,omitempty"`
@@ -50,9 +49,6 @@ type Status struct {
 	// Losses are the reports that nobody has acknowledged. LossesOmitted counts older ones that are not kept.
 	Losses        []image.Loss `json:"losses,omitempty"`
 	LossesOmitted int          `json:"losses_omitted,omitempty"`
-
-	// Downgrade says how far the cluster can go back. A starting node and an older version leave it out.
-	Downgrade *downgrade.Limit `json:"downgrade,omitempty"`
 
 	// Diagnose makes Alarms from these and from the other fields.
 	Reported []Alarm       `json:"-"` // by the components of this node
@@ -139,8 +135,8 @@ type ClusterStatus struct {
 	// MaxUnsettled; all decisions are made before the list is cut.
 	Unsettled []PartitionStatus `json:"unsettled"`
 
-	// AutomaticMoves is as in Plan. It is empty on a node without peers and with one shard, and while a node has
-	// an older version.
+	// AutomaticMoves is as in Plan. It is empty on a node without peers and with one shard, and until all
+	// initial voters have registered.
 	AutomaticMoves string `json:"automatic_moves,omitempty"`
 	// Rebalancing is set until a Rebalance has ended. Meanwhile Reassigning includes the planned moves and is
 	// at least 1, because callers wait for it to become 0.

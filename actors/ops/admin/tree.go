@@ -3,7 +3,6 @@ package admin
 import (
 	"bytes"
 	"encoding/gob"
-	"encoding/json"
 	"io"
 	"net/http"
 	"sync/atomic"
@@ -59,13 +58,9 @@ const BinaryTreePath = "/admin/tree?encoding=gob"
 
 const binaryTreeVersion = "\x01"
 
-// DecodeTree decodes the response to BinaryTreePath, which is JSON if the node runs an older version.
+// DecodeTree decodes the response to BinaryTreePath.
 func DecodeTree(body []byte) (tree Tree, err error) {
-	if encoded, binary := bytes.CutPrefix(body, []byte(binaryTreeVersion)); binary {
-		err = gob.NewDecoder(bytes.NewReader(encoded)).Decode(&tree)
-	} else {
-		err = json.Unmarshal(body, &tree)
-	}
+	err = gob.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte(binaryTreeVersion)))).Decode(&tree)
 	return tree, err
 }
 

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
@@ -48,8 +47,7 @@ var healthMethod = link.Method[link.None, nodeHealth]{
 type nodeHealth struct {
 	Newest   string   // the name of the newest backup that it knows
 	Problems []string // those of that node alone
-	Topics   string   // remote.backup_topics, which older versions compare with their own
-	Damaged  []string // damaged chunks of the newest backup; older versions read no stored findings
+	Damaged  []string // damaged chunks of the newest backup
 
 	Findings manifest.Name `json:",omitzero"` // the newest that it knows
 }
@@ -91,11 +89,11 @@ func WithoutBucket(node int32, asked func()) kit.Address {
 	})
 }
 
-// peerNodes returns the other nodes, once all run a version that has this service.
+// peerNodes returns the other nodes.
 func (a *Actor) peerNodes() (nodes []int32) {
 	env := a.options.Node.Env
-	if i := env.Image(); a.options.Node.Link != nil && i.Reads(image.RecordBackupFormat) {
-		for _, broker := range i.Brokers() {
+	if a.options.Node.Link != nil {
+		for _, broker := range env.Image().Brokers() {
 			if broker.ID != env.NodeID {
 				nodes = append(nodes, broker.ID)
 			}
@@ -244,7 +242,6 @@ func (a *Actor) nodeProblems(upload *error) []string {
 // ownHealth returns the problems that other nodes cannot see by themselves.
 func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	m := &a.monitor
-	health.Topics = a.options.Node.Topics()
 	add := func(what string, err *error) {
 		if err != nil && *err != nil {
 			health.Problems = append(health.Problems,

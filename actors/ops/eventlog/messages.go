@@ -33,6 +33,6 @@ const readTimeout = 5 * time.Second
 
 // readMethod is read for another node.
 var readMethod = link.Method[events.Query, events.Report]{
-	Service: link.ServiceEvents, Timeout: readTimeout, TooOld: link.RefusedWith("unknown service"),
+	Service: link.ServiceEvents, Timeout: readTimeout,
 	Request: link.JSON[events.Query](), Response: link.JSON[events.Report](),
 }

@@ -68,10 +68,7 @@ func (r Reader) ask(ctx context.Context, node int32, query events.Query) (report
 	default:
 		err = link.ErrDown
 	}
-	switch {
-	case errors.Is(err, link.ErrTooOld):
-		return events.Report{Gaps: []string{"runs an older version, which keeps no events"}}
-	case err != nil:
+	if err != nil {
 		return events.Report{Gaps: []string{"does not answer, so events that only it has are missing"}}
 	}
 	return report

@@ -67,8 +67,8 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	if asked, ok := queryMethod.Accept(m); ok {
-		a.ask(c, asked.Locate, m.Timeout, func(backlogs []Backlog, err error) {
-			queryMethod.Answer(m, encodeBacklogs(asked.version, backlogs), err)
+		a.ask(c, asked, m.Timeout, func(backlogs []Backlog, err error) {
+			queryMethod.Answer(m, encodeBacklogs(backlogs), err)
 		})
 	}
 }

@@ -13,8 +13,6 @@ func TestCallsKeepTheirBytes(t *testing.T) {
 	position := Position{Topic: [16]byte([]byte(topic)), ShareGroup: "g", Partition: 3, Offset: 300}
 	asked := Locate{SkipTimes: true, Positions: []Position{position}}
 	backlogs := []Backlog{{End: 9, Since: 48, Lag: 4, ShareStart: 2}}
-	linktest.Golden(t, queryMethod, 6, versionedQuery{asked, 1}, "\x01\x01"+topic+"\x01\x03\xac\x02",
-		encodeBacklogs(1, backlogs), "\x01\x0a\x32")
-	linktest.Golden(t, queryMethod, 6, versionedQuery{asked, 2}, "\x02\x01\x01"+topic+"\x01g\x01\x03\xac\x02",
-		encodeBacklogs(2, backlogs), "\x02\x0a\x32\x05\x03")
+	linktest.Golden(t, queryMethod, 6, asked, "\x02\x01\x01"+topic+"\x01g\x01\x03\xac\x02",
+		encodeBacklogs(backlogs), "\x02\x0a\x32\x05\x03")
 }

@@ -2,7 +2,6 @@ package exporter
 
 import (
 	"context"
-	"errors"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -17,7 +16,7 @@ type leaderQueries struct {
 
 // leaderQuery is the lag query for one partition leader.
 type leaderQuery struct {
-	versionedQuery
+	Locate
 	node    int32
 	indexes []int // the index in lagSnapshot.positions for each position
 }
@@ -29,7 +28,7 @@ func (q leaderQueries) add(node int32, at Position, index int) {
 	one := q.byNode[node]
 	if one == nil {
 		one = &leaderQuery{node: node, indexes: make([]int, 0, q.capacity)}
-		one.version, one.Positions, q.byNode[node] = queryVersion, make([]Position, 0, q.capacity), one
+		one.Positions, q.byNode[node] = make([]Position, 0, q.capacity), one
 	}
 	one.Positions, one.indexes = append(one.Positions, at), append(one.indexes, index)
 }
@@ -40,8 +39,7 @@ type leaderResponse struct {
 	query *leaderQuery
 }
 
-// queryLeaders sends the queries and waits up to queryTimeout. A node that cannot decode its query runs an
-// older version, and is asked again in the first format.
+// queryLeaders sends the queries and waits up to queryTimeout.
 func (p *Page) queryLeaders(ctx context.Context, r *lagSnapshot, queries leaderQueries, skipTimes bool) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -50,15 +48,9 @@ func (p *Page) queryLeaders(ctx context.Context, r *lagSnapshot, queries leaderQ
 		one.SkipTimes = skipTimes
 		p.ask(one, answers)
 	}
-	for pending := len(queries.byNode); pending > 0; {
+	for range queries.byNode {
 		select {
 		case m := <-answers:
-			if m.query.version > firstVersion && errors.Is(m.Err, link.ErrTooOld) {
-				m.query.version = firstVersion
-				p.ask(m.query, answers)
-				continue
-			}
-			pending--
 			for n, backlog := range m.Backlogs {
 				r.positions[m.query.indexes[n]].Backlog = backlog
 			}
@@ -78,7 +70,7 @@ func (p *Page) ask(q *leaderQuery, answers chan<- leaderResponse) {
 			answer.Located = m
 		case link.Returned:
 			if _, answer.Err = queryMethod.Result(m); answer.Err == nil {
-				answer.Backlogs, answer.Err = decodeBacklogs(m.Body, q.Positions)
+				answer.Backlogs, answer.Err = decodeBacklogs(m.Body, len(q.Positions))
 			}
 		}
 		answers <- answer
@@ -86,6 +78,6 @@ func (p *Page) ask(q *leaderQuery, answers chan<- leaderResponse) {
 	if q.node == p.options.NodeID {
 		p.options.Exporter.Tell(request)
 	} else {
-		queryMethod.Send(p.options.Links, q.node, q.versionedQuery, request.ReplyTo, 0)
+		queryMethod.Send(p.options.Links, q.node, q.Locate, request.ReplyTo, 0)
 	}
 }

@@ -17,25 +17,12 @@ var somePositions = []Position{
 }
 
 func encodePositions(positions []Position) []byte {
-	return encodeQuery(versionedQuery{Locate{Positions: positions}, queryVersion})
+	return encodeQuery(Locate{Positions: positions})
 }
 
 func decodePositions(data []byte) ([]Position, error) {
 	m, err := decodeQuery(data)
 	return m.Positions, err
-}
-
-func TestTheFirstFormatKeepsItsBytes(t *testing.T) {
-	asked := Locate{Positions: somePositions[2:3]}
-	query := slices.Concat([]byte{1, 1, 2}, make([]byte, 15), []byte{1, 7, 5})
-	got, err := decodeQuery(query)
-	again := encodeQuery(versionedQuery{asked, got.version})
-	if err != nil || !slices.Equal(got.Positions, asked.Positions) || !slices.Equal(again, query) {
-		t.Errorf("got %+v, %v", got, err)
-	}
-	if got := encodeBacklogs(got.version, []Backlog{{End: 9, Since: 48, Lag: 4}}); !slices.Equal(got, []byte{1, 10, 50}) {
-		t.Errorf("got %v", got)
-	}
 }
 
 // TestQuestionsArriveAsTheyWereAsked sends places and standings of every sort through their encoding.
@@ -47,12 +34,12 @@ func TestQuestionsArriveAsTheyWereAsked(t *testing.T) {
 		}
 	}
 	backlogs := []Backlog{unknownBacklog, {0, upToDate, 0, protocol.NoOffset}, {1 << 40, 1 << 41, 7, 9}}
-	got, err := decodeBacklogs(encodeBacklogs(queryVersion, backlogs), somePositions[:3])
+	got, err := decodeBacklogs(encodeBacklogs(backlogs), 3)
 	if err != nil || !slices.Equal(got, backlogs) {
 		t.Errorf("got %v, %v, want %v", got, err, backlogs)
 	}
 	for _, positions := range []int{2, 4} {
-		if got, err := decodeBacklogs(encodeBacklogs(queryVersion, backlogs), somePositions[:positions]); err == nil {
+		if got, err := decodeBacklogs(encodeBacklogs(backlogs), positions); err == nil {
 			t.Errorf("got %v for %d places out of an answer about 3", got, positions)
 		}
 	}

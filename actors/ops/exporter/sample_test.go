@@ -13,7 +13,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
 	groupcore "github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -45,31 +44,6 @@ func TestASampleHasAllPartitionsAndReadsNoDisk(t *testing.T) {
 		}
 		if got, _ := w.page.Lags(t.Context()); !reflect.DeepEqual(got, want) || time.Since(began) > 0 {
 			t.Errorf("got %+v after %v, want %+v at once", got, time.Since(began), want)
-		}
-	})
-}
-
-// olderPeers know only the first format. Both partitions that they are asked about end at offset 9.
-type olderPeers struct{ link.Links }
-
-func (olderPeers) Link(int32) kit.Address {
-	return kit.AddressFor("link", func(m any) {
-		if call := m.(link.Call); call.Body[0] == 1 {
-			call.ReplyTo.Tell(link.Returned{Body: []byte{1, 10, 50, 10, 50}})
-		} else {
-			call.Refuse(link.RemoteError{Text: "cannot decode a question about partitions"})
-		}
-	})
-}
-
-func TestAnOlderLeaderGivesTheLagBehindCommits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r, queries := &lagSnapshot{positions: make([]position, 2)}, leaderQueries{byNode: map[int32]*leaderQuery{}}
-		queries.add(2, Position{Offset: 4}, 0)
-		queries.add(2, Position{Partition: 1}, 1)
-		NewPage(Options{NodeID: 1, Links: olderPeers{}}).queryLeaders(t.Context(), r, queries, true)
-		if r.positions[0].Lag != 5 || r.positions[1].Lag != notKnown {
-			t.Errorf("got %+v, want 5 and unknown", r.positions)
 		}
 	})
 }

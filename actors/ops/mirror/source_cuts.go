@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/ops/mirror/operation"
@@ -55,7 +54,7 @@ func (a *Actor) runCutTask(c *kit.Context, request kit.Request, limit time.Durat
 }
 
 func (a *Actor) onTake(c *kit.Context, m cuts.Take) {
-	if !a.options.TakesCuts || !a.local.Image().Reads(image.SalvageFormat) {
+	if !a.options.TakesCuts {
 		m.Refuse(errNoCuts)
 		return
 	}

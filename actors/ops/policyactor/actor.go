@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor"
@@ -29,8 +28,8 @@ type Options struct {
 	// a node without a bucket.
 	BucketOwner func(context.Context) (string, error)
 
-	Metadata, Brokers, Raft kit.Address
-	Events                  kit.Address // receives Changed; zero: the parent
+	Metadata, Raft kit.Address
+	Events         kit.Address // receives Changed; zero: the parent
 
 	Log zerolog.Logger
 }
@@ -107,8 +106,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		delete(a.peers, m.Node) // The node may have restarted with another file.
 	case link.Returned:
 		a.onReturned(c, m)
-	case interbroker.Answered:
-		a.onDescribed(c, m)
 	case bucketChecked:
 		a.onBucketChecked(c, m)
 	case retry:
@@ -143,12 +140,11 @@ func (a *Actor) advance(c *kit.Context) {
 	if !progress.Admitted && progress.Err == nil {
 		progress.Admitted, progress.Err = a.admit(state)
 	}
-	if caughtUp && i.Broker(a.options.NodeID).Reads(image.PolicyFormat) && state.Err == nil {
+	if caughtUp && i.Broker(a.options.NodeID) != nil && state.Err == nil {
 		if state.Unstored && asked {
 			a.submit(c, i, state)
 		}
-		// A controller with an older version stores no policy. The node applies its declaration all the same.
-		progress.Settled = asked && (!state.Unstored || !i.Reads(image.PolicyFormat))
+		progress.Settled = asked && !state.Unstored
 		a.maybeResign(c, i)
 	}
 	progress.Settled = progress.Settled || a.progress.Settled
@@ -166,7 +162,7 @@ func (a *Actor) admit(state *policy.State) (admitted bool, err error) {
 	switch m := a.member; {
 	case m == nil:
 		return false, nil
-	case m.Policy == nil || m.Policy.Knows(a.options.NodeID): // An older version cannot tell.
+	case m.Policy == nil || m.Policy.Knows(a.options.NodeID):
 		return true, nil
 	}
 	err = a.member.Policy.Admit(a.options.NodeID, state.Own)

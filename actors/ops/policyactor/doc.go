@@ -10,10 +10,10 @@
 //	loses     nothing: what it has heard is in the policy.View, and the node applies the policy without it
 //	mailbox   one by one
 //	blocks    never; a background task waits for the bucket
-//	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Returned; interbroker.Answered;
+//	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Returned;
 //	          retry, resubscribe, bucketChecked, resync
 //	sends     Changed to Options.Events; metadata.Subscribe, metadata.Submit; raftactor.Subscribe;
-//	          group.Transfer; link.Call; interbroker.Ask
+//	          group.Transfer; link.Call
 //
 // # Startup
 //
@@ -25,8 +25,7 @@
 // # Calls between nodes
 //
 // A call of link.ServiceSettings has the JSON number 1 as its body, and is answered with a JSON object: see
-// answer. Version 0.3.0 calls without a body, and both it and this version answer that with an object of
-// access settings. The retention of an older version is read with DescribeConfigs.
+// answer.
 //
 // The package is imported by actors/broker. It is not part of the supported API.
 package policyactor

@@ -1,19 +1,12 @@
 package policyactor
 
 import (
-	"errors"
-	"maps"
 	"slices"
-	"strconv"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
-	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -31,22 +24,7 @@ type answer struct {
 
 var settingsMethod = link.Method[int, answer]{
 	Service: link.ServiceSettings, Timeout: callTimeout,
-	Request: link.JSON[int](), Response: link.JSON[answer](), TooOld: lacksService,
-}
-
-// olderMethod is the call as version 0.3.0 knows it.
-var olderMethod = link.Method[link.None, map[string]string]{
-	Service: link.ServiceSettings, Request: link.Empty, Response: link.JSON[map[string]string](),
-}
-
-// accessKeys are the settings of cluster scope that version 0.3.0 compares and that no broker config shows.
-var accessKeys = []string{"access.acls", "access.open_unruled", "access.super_users"}
-
-// lacksService reports whether a call has failed because the peer runs an older version. Versions word that
-// differently, but the only other error that a peer returns for this service is that it is busy.
-func lacksService(err error) bool {
-	refusal, remote := errors.AsType[link.RemoteError](err)
-	return remote && refusal.Text != link.ErrBusy.Error()
+	Request: link.JSON[int](), Response: link.JSON[answer](),
 }
 
 // Service returns the address that answers the calls of other nodes. It needs no actor, so it cannot hang.
@@ -58,10 +36,6 @@ func Service(view *policy.View, current *metadata.Current) kit.Address {
 		}
 		response := answer{CaughtUp: current.CaughtUp(), Cluster: current.Image().ClusterID()}
 		state := view.State()
-		if len(call.Body) == 0 {
-			olderMethod.Answer(call, map[string]string{accessKeys[0]: state.Config.Get(accessKeys[0])}, nil)
-			return
-		}
 		response.Declaration, response.Policy = &state.Own, state.Policy
 		settingsMethod.Answer(call, response, nil)
 	})
@@ -74,7 +48,6 @@ type peer struct {
 	answered bool
 	askAt    time.Time
 	pause    time.Duration
-	access   map[string]string // of an older version, whose broker configs are still to come
 }
 
 // askPeers asks the reachable nodes that have not answered, and reports whether each member among them has
@@ -119,10 +92,6 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	case p == nil:
 	case err == nil && response.Declaration != nil:
 		a.hear(c, node, response)
-	case err == nil || errors.Is(err, link.ErrTooOld):
-		p.access, _ = olderMethod.Result(m) // Versions before 0.3.0 have no such answer.
-		maps.DeleteFunc(p.access, func(key, _ string) bool { return !slices.Contains(accessKeys, key) })
-		a.describe(c, node, p.token)
 	default:
 		p.backOff(c)
 	}
@@ -134,7 +103,7 @@ func (p *peer) backOff(c *kit.Context) {
 }
 
 func (a *Actor) hear(c *kit.Context, node int32, response answer) {
-	p, member := a.peers[node], response.Cluster != "" || response.Declaration.Partial
+	p, member := a.peers[node], response.Cluster != ""
 	p.answered = true
 	p.backOff(c)
 	member = member && (a.member == nil || response.CaughtUp)
@@ -147,37 +116,5 @@ func (a *Actor) hear(c *kit.Context, node int32, response answer) {
 	})
 	if member {
 		a.member = &response
-	}
-}
-
-// describe asks a node of an older version for its broker configs.
-func (a *Actor) describe(c *kit.Context, node int32, token uint64) {
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.Version, request.IncludeSynonyms = 4, true
-	request.Resources = []kmsg.DescribeConfigsRequestResource{
-		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(node))},
-	}
-	a.options.Brokers.Tell(interbroker.Ask{
-		Node: node, Request: request, Timeout: callTimeout, ReplyTo: c.Self(), Token: token,
-	})
-}
-
-func (a *Actor) onDescribed(c *kit.Context, m interbroker.Answered) {
-	node, p := a.callee(m.Token)
-	response, _ := m.Response.(*kmsg.DescribeConfigsResponse)
-	switch {
-	case p == nil:
-	case response == nil || len(response.Resources) != 1 || response.Resources[0].ErrorCode != 0:
-		p.backOff(c)
-	default:
-		static := map[string]string{}
-		for _, described := range response.Resources[0].Configs {
-			for _, synonym := range described.ConfigSynonyms {
-				if kafkaconfig.Source(synonym.Source) == kafkaconfig.SourceStatic && synonym.Value != nil {
-					static[synonym.Name] = *synonym.Value
-				}
-			}
-		}
-		a.hear(c, node, answer{Declaration: new(policy.OfOlderVersion(p.access, static))})
 	}
 }

@@ -124,8 +124,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onImageChanged(c, m)
 	case metadata.ControllerChanged, link.Up, link.Down, health.Changed:
 		a.onChange(c)
-	case metadata.DrainRequested:
-		a.onDrainRequested(c, m)
 	case round:
 		a.onRound(c)
 	case metadata.Submitted:

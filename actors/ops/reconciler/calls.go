@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -40,9 +39,6 @@ const pollTimeout = 2 * time.Second
 // ErrNoController is wrapped by the error of a Describe that may succeed when it is repeated.
 var ErrNoController = errors.New("the controller cannot be reached")
 
-// ErrOldController is the error of a Describe while the controller has no reconciler.
-var ErrOldController = errors.New("the controller runs an older version, which makes no plan")
-
 // Describe asks for the controller's Report. Any node answers it, exactly once, with Described.
 type Describe struct {
 	// Preview also lists, as Held, the moves that the reconciler would make if automatic moves were on.
@@ -74,12 +70,10 @@ func (a *Actor) onDescribe(c *kit.Context, m Describe) {
 		}
 	}
 	switch leader := a.options.Controller(); {
-	case a.controls() || a.standsIn(c.Now()):
+	case a.controls():
 		m.ReplyTo.Tell(Described{Report: a.currentReport(c.Now(), m.Preview)})
 	case leader == a.options.NodeID || !a.liveness[leader].available:
 		m.Refuse(ErrNoController)
-	case !a.options.Image().Broker(leader).Reads(image.PlacementFormat):
-		m.Refuse(ErrOldController)
 	default:
 		token := a.nextToken()
 		a.describing[token] = m
@@ -93,7 +87,7 @@ func (a *Actor) maybePoll(c *kit.Context, in placement.Input, plan placement.Pla
 	u, age := &a.usage, c.Now().Sub(a.usage.polled).Abs()
 	for id, node := range in.Nodes {
 		isUnknown := u.nodes[id] == nil || u.nodes[id].isOpening
-		busy = busy || node.Available && isUnknown && in.Image.Broker(id).Reads(image.PlacementFormat)
+		busy = busy || node.Available && isUnknown
 	}
 	due := !u.complete || u.placementVersion != in.Image.PlacementVersion() ||
 		age >= whileSteady(in.Image) || busy && age >= whileBusy || !u.hasAnnounced(plan.Arrivals)
@@ -107,7 +101,7 @@ func (a *Actor) maybePoll(c *kit.Context, in placement.Input, plan placement.Pla
 		answers: map[int32]*nodeUsage{a.options.NodeID: a.measure()}, arrivals: plan.Arrivals,
 	}
 	for _, broker := range in.Image.Brokers() {
-		if broker.ID != a.options.NodeID && in.Nodes[broker.ID].Available && broker.Reads(image.PlacementFormat) {
+		if broker.ID != a.options.NodeID && in.Nodes[broker.ID].Available {
 			token := a.nextToken()
 			u.poll.pending[token] = broker.ID
 			request := pollRequest{u.told, plan.Arrivals[broker.ID]}

@@ -134,7 +134,7 @@ func (a *Actor) describe(now time.Time, in placement.Input, plan placement.Plan)
 }
 
 func describeNode(in placement.Input, broker *image.Broker) Node {
-	seen, state := in.Nodes[broker.ID], lifecycleOf(in, broker).State
+	seen, state := in.Nodes[broker.ID], broker.State
 	node := Node{
 		ID: broker.ID, Rack: broker.Rack, State: state.String(), Available: seen.Available, Failed: broker.Failed,
 		Bytes: seen.Disk.Replicas, DiskPercent: seen.Disk.Percent(),

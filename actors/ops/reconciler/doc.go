@@ -12,7 +12,7 @@
 //	          pending Describe requests, which are answered with an error
 //	mailbox   one by one
 //	blocks    on disk, to read its free space; a round takes time in proportion to the partitions
-//	receives  Describe; metadata.ImageChanged, metadata.ControllerChanged, metadata.DrainRequested,
+//	receives  Describe; metadata.ImageChanged, metadata.ControllerChanged,
 //	          metadata.Submitted; replicamanager.ForceRemoved; link.Up, link.Down, link.Incoming,
 //	          link.Returned; health.Changed; round, resubscribe, resync
 //	sends     Described; metadata.Subscribe, metadata.Submit; replicamanager.ForceRemove;

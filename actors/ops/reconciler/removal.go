@@ -23,9 +23,6 @@ type removal struct {
 
 	obstacle  string // from the last step
 	recovered []image.Refounded
-
-	unstored  image.Lifecycle // see older_versions.go
-	requested time.Time
 }
 
 const (
@@ -50,22 +47,21 @@ func (a *Actor) advanceRemovals(c *kit.Context, in placement.Input, plan placeme
 	now := c.Now()
 	maps.DeleteFunc(a.removals, func(id int32, r *removal) bool {
 		broker := in.Image.Broker(id)
-		return now.Sub(r.active) > keepRecoveries ||
-			broker != nil && lifecycleOf(in, broker).State != image.Draining
+		return now.Sub(r.active) > keepRecoveries || broker != nil && broker.State != image.Draining
 	})
 	for _, broker := range in.Image.Brokers() {
-		lifecycle := lifecycleOf(in, broker)
+		lifecycle := broker.Lifecycle
 		if lifecycle.State != image.Draining {
 			continue
 		}
 		switch r := a.removalOf(broker.ID, now); {
 		case r.token != 0 && now.Sub(r.began).Abs() < stepTimeout, now.Sub(r.began).Abs() < stepEvery:
 		case slices.Contains(plan.Remove, broker.ID):
-			request := controller.UnregisterBroker{ID: broker.ID, IfDraining: broker.State == image.Draining}
+			request := controller.UnregisterBroker{ID: broker.ID, IfDraining: true}
 			r.begin(a.submit(c, request), lifecycle, now)
 		case lifecycle.ForceAfter == 0:
 			r.obstacle = ""
-		case len(a.submitted) == 0 && (a.usage.complete || !a.controls()): // it needs the new assignments
+		case len(a.submitted) == 0 && a.usage.complete: // it needs the new assignments
 			r.begin(a.nextToken(), lifecycle, now)
 			a.options.Partitions.Tell(replicamanager.ForceRemove{
 				Broker: broker.ID, Silence: lifecycle.ForceAfter, ReplyTo: c.Self(), Token: r.token,
@@ -115,7 +111,7 @@ func (a *Actor) onForceRemoved(m replicamanager.ForceRemoved) {
 func (a *Actor) describeRemovals(report *Report, in placement.Input) {
 	for broker, r := range kit.InOrder(a.removals) {
 		known := in.Image.Broker(broker)
-		if r.obstacle != "" && known != nil && lifecycleOf(in, known) == r.stepFor {
+		if r.obstacle != "" && known != nil && known.Lifecycle == r.stepFor {
 			report.Obstacles = append(report.Obstacles, placement.Obstacle{Node: broker, Text: r.obstacle})
 		}
 		if len(r.recovered) > 0 {

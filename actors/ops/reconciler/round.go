@@ -38,7 +38,7 @@ const submitTimeout = 10 * time.Second
 func (a *Actor) onChange(c *kit.Context) {
 	a.changed = c.Now()
 	a.observe(a.options.Image(), c.Now())
-	if !a.soon && (a.controls() || a.timer.IsSet() || a.standsIn(c.Now())) {
+	if !a.soon && (a.controls() || a.timer.IsSet()) {
 		a.schedule(c, afterChange)
 		a.soon = true
 	}
@@ -56,7 +56,6 @@ func (a *Actor) onRound(c *kit.Context) {
 	}
 	if !a.controls() {
 		a.usage, a.progress = usage{}, progress{}
-		a.standIn(c)
 		return
 	}
 	in, plan := a.plan(c.Now())
@@ -104,7 +103,7 @@ func (a *Actor) input(now time.Time) placement.Input {
 	in.Configs = kafkaconfig.LayersOf(i, a.options.NodeID, a.options.Static, nil)
 	in.Automatic = a.automatic(i) == image.MovesOn
 	for id, one := range a.liveness {
-		node := placement.Node{Available: one.available, For: now.Sub(one.since), Unstored: a.unstored(i, id, now)}
+		node := placement.Node{Available: one.available, For: now.Sub(one.since)}
 		node.Fitness = metadata.FitnessOf(a.options.Routes, id)
 		if reported := a.usage.nodes[id]; reported != nil {
 			node.Measured = a.usage.placementVersion == i.PlacementVersion()
@@ -117,7 +116,7 @@ func (a *Actor) input(now time.Time) placement.Input {
 
 // automatic returns the switch that is in effect.
 func (a *Actor) automatic(i *image.Image) image.AutomaticMoves {
-	if !i.Reads(image.PlacementFormat) {
+	if !i.AllRegistered() {
 		return image.MovesUndecided
 	}
 	return cmp.Or(a.options.Automatic(), i.AutomaticMoves())
@@ -150,7 +149,7 @@ func (a *Actor) submitPlan(c *kit.Context, i *image.Image, plan placement.Plan) 
 		case !move.Start:
 		case move.Kind == placement.Witness:
 			witnesses = append(witnesses, move)
-		case a.usage.complete || !i.Reads(image.PlacementFormat): // the disks must be known
+		case a.usage.complete: // the disks must be known
 			replicas = append(replicas, move)
 		}
 	}

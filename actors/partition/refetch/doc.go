@@ -22,15 +22,12 @@
 // # Over the link
 //
 //	call    | version 1 or 2 | topic id, 16 bytes | partition i32 | offset i64 | bytes i32 |    big endian
-//	answer  | compacted i64 | mapped i64 | purged i64 |    only for version 2, which compacted logs try first
+//	answer  | compacted i64 | mapped i64 | purged i64 |    only for version 2, which compacted logs use
 //	        committed batches from the one that has the offset, at least one; the last may be incomplete
 //
 // Version 3 asks about a range with as many offsets as it has bytes, and the answer is a holding
 // (given_up.go). Version 4 has the id of the Raft group as its offset, and is followed by a digest. The
 // answer is a digest or nothing (compare.go).
-//
-// A node of an earlier version refuses what it does not know. It is then asked about a range with reads of
-// version 1 (probe.go), and counts as a replica without a digest.
 //
 // The package does not search for damage. It is imported by actors/broker. This package is not part of the
 // supported API.

@@ -93,10 +93,6 @@ func (a *actor) onReturned(c *kit.Context, m link.Returned) {
 		return
 	}
 	body, err := readMethod.Result(m)
-	if errors.Is(err, link.ErrTooOld) && a.asked.Version > version {
-		a.call(c, version)
-		return
-	}
 	a.take(c, a.asked.decodeAnswer(body), err)
 }
 

@@ -20,17 +20,15 @@ const (
 	chunkBytes = 1 << 20
 )
 
-// Callers recognize these refusals by their texts.
 var (
 	errRequest  = errors.New("the request for batches is damaged, or of a newer version")
 	errTooLarge = errors.New("the batch is too large for the link")
+	errNotOpen  = errors.New("the partition is not open on this node")
 )
-
-var errNotOpen = errors.New("the partition is not open on this node")
 
 // readMethod asks another replica for a copy of batches.
 var readMethod = link.Method[request, []byte]{
-	Service: link.ServiceRefetch, Timeout: callTimeout, TooOld: link.RefusedWith(errRequest.Error()),
+	Service: link.ServiceRefetch, Timeout: callTimeout,
 	Request: link.NewCodec(request.encode, decodeRequest), Response: link.Bytes,
 }
 

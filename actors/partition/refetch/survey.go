@@ -18,7 +18,7 @@ const surveyToken = 1 << 63
 
 // surveyMethod asks another replica a question: a request, followed by what its version calls for.
 var surveyMethod = link.Method[[]byte, []byte]{
-	Service: link.ServiceRefetch, Timeout: callTimeout, TooOld: link.RefusedWith(errRequest.Error()),
+	Service: link.ServiceRefetch, Timeout: callTimeout,
 	Request: link.Bytes, Response: link.Bytes,
 }
 
@@ -39,10 +39,9 @@ type survey struct {
 }
 
 type answer struct {
-	node  int32
-	body  []byte
-	err   error
-	probe *probe // nil unless the node is too old for the question
+	node int32
+	body []byte
+	err  error
 }
 
 var errNoAnswer = errors.New("it is down, or has not answered")
@@ -115,13 +114,6 @@ func (a *actor) onAnswer(c *kit.Context, m link.Returned) {
 	body, err := surveyMethod.Result(m)
 	answered := &s.answers[m.Token-s.token]
 	answered.body, answered.err = slices.Clone(body), err
-	if s.asked.Version == versionRecords {
-		if read := followUp(s.asked, answered); read != nil {
-			answered.body, answered.err = nil, errNoAnswer
-			readMethod.Send(a.options.Peers, answered.node, *read, c.Self(), m.Token)
-			return
-		}
-	}
 	if s.pending--; s.pending == 0 {
 		a.endSurvey(c)
 	}

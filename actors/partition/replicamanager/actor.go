@@ -40,8 +40,6 @@ type Options struct {
 	Moves *mover.Table
 	// Partitions has the options of the replicas on each shard.
 	Partitions map[*shard.Shard]*partition.Options
-	// SpreadAtOnce puts replicas on further shards even while a rolling upgrade can be rolled back.
-	SpreadAtOnce bool
 	// Deleted reports whether the topic of a group in a WAL is known to have been deleted.
 	Deleted func(wal.GroupID) bool
 	// Configure derives the effective configuration of a topic from the image.
@@ -175,7 +173,7 @@ func (a *Actor) connect(c *kit.Context) {
 	}
 	a.planner = shardPlanner{
 		cluster: cluster, index: index, places: places, requests: &a.requests, table: o.Moves, ticks: &a.ticks,
-		spreadAtOnce: o.SpreadAtOnce, backoffs: map[string]moveBackoff{}, overheads: map[string]int64{},
+		backoffs: map[string]moveBackoff{}, overheads: map[string]int64{},
 		givenUp: map[wal.GroupID]bool{}, byName: map[string]*move{},
 	}
 	a.unknown = unknownGroups{cluster: cluster, index: index, places: places, timers: timers}

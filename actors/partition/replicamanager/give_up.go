@@ -1,7 +1,6 @@
 package replicamanager
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -33,8 +32,6 @@ type DiskGivenUp struct {
 // IsReply implements kit.Reply.
 func (DiskGivenUp) IsReply() {}
 
-var errGiveUpFormat = errors.New("a disk can be given up once all nodes run this version or a newer one")
-
 func (r *recovery) onGiveUpDisk(c *kit.Context, m GiveUpDisk) {
 	failed := func(s *shard.Shard) bool {
 		return s.Failure() != nil && (s.Disk == m.Disk || s.FailedAlone && s.Path() == m.Disk)
@@ -47,8 +44,6 @@ func (r *recovery) onGiveUpDisk(c *kit.Context, m GiveUpDisk) {
 	case !slices.ContainsFunc(slices.Concat(shards.All(), shards.Unopened()), failed):
 		m.Refuse(fmt.Errorf("node %d has no failed disk %s; chronik-server disk list shows its disks",
 			r.cluster.self, m.Disk))
-	case !r.cluster.image.Reads(image.PolicyFormat):
-		m.Refuse(errGiveUpFormat)
 	default:
 		r.startCheck(c, &quorumCheck{partitions: r.heldOn(failed), request: m})
 	}
@@ -70,7 +65,7 @@ func (r *recovery) renewFailedShards(c *kit.Context) {
 		return (s.FailedAlone && s.FitsTwice || r.planner.isReplaced(s)) && r.places.countOn(s) > 0
 	}
 	if r.cluster.image == nil || !slices.ContainsFunc(r.places.shards.Unopened(), isDue) ||
-		!r.cluster.registered() || len(r.checks) > 0 || !r.cluster.image.Reads(image.PolicyFormat) {
+		!r.cluster.registered() || len(r.checks) > 0 {
 		return
 	}
 	partitions := slices.DeleteFunc(r.heldOn(isDue), func(held checkedPartition) bool {

@@ -39,14 +39,13 @@ var (
 // shardPlanner decides on which shard a new replica starts, and which replicas move where. It sends nothing
 // and writes no file. A replica has at most one move, which stays in the plan once its phase is recording.
 type shardPlanner struct {
-	cluster      *clusterView
-	index        *groupIndex
-	places       *shardPlaces
-	requests     *moveRequests
-	table        *mover.Table
-	ticks        *int // the manager's clock
-	spreadAtOnce bool // see Options
-	settings     mover.Settings
+	cluster  *clusterView
+	index    *groupIndex
+	places   *shardPlaces
+	requests *moveRequests
+	table    *mover.Table
+	ticks    *int // the manager's clock
+	settings mover.Settings
 
 	rates       writeRates
 	improvement improvement

@@ -186,7 +186,7 @@ func (m *model) reportsOf(p image.Partition, l *partition.Leadership, members *g
 	}
 	if report.witnesses != nil {
 		all |= m.request(controller.AssignWitnesses{
-			ID: topic(1), Avoid: controller.NoBroker, Left: []controller.LeftWitnesses{{Replicas: report.witnesses}},
+			ID: topic(1), Left: []controller.LeftWitnesses{{Replicas: report.witnesses}},
 		})
 	}
 	return all

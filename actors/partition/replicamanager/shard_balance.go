@@ -80,7 +80,7 @@ func (pl *shardPlanner) improve(l *layout) (moves []*move) {
 	next := improvement{planned: max(*pl.ticks, 1), version: version, arrivals: pl.table.Arrivals()}
 	next.pause = min(improveTicks+len(l.replicas)/replicasPerTick, maxImproveTicks)
 	defer func() { pl.improvement = next }()
-	if pl.cluster.image.StateOf(pl.cluster.self) != image.Active || !pl.spreads() {
+	if pl.cluster.image.StateOf(pl.cluster.self) != image.Active {
 		return nil
 	}
 	for _, planned := range l.Improve(maxImprovements, last.balancing || requested && version != last.version) {

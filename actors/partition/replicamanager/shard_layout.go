@@ -149,7 +149,7 @@ func (pl *shardPlanner) place(topic *image.Topic, p image.Partition, id image.Re
 	_, isReplica := p.ReplicaOn(pl.cluster.self)
 	s := pl.places.keeps(shard.Replica{
 		Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: pl.adopts(p, id),
-		AtHome: !isReplica || !pl.spreads(),
+		AtHome: !isReplica,
 	})
 	if s == nil {
 		s = pl.chooseShard(topic, p)
@@ -162,11 +162,6 @@ func (pl *shardPlanner) place(topic *image.Topic, p image.Partition, id image.Re
 // the manager forgets a disk that was given up, the replica stays offline until the operator repeats that.
 func (pl *shardPlanner) adopts(p image.Partition, id image.ReplicaID) bool {
 	return id.Founder() && !id.Witness() && len(p.Former) > 0 && !pl.givenUp[p.Former[0]]
-}
-
-// spreads reports whether replicas may be on other shards than the data directory.
-func (pl *shardPlanner) spreads() bool {
-	return pl.spreadAtOnce || pl.cluster.image.Reads(image.PolicyFormat)
 }
 
 // chooseShard returns the shard of a new replica. That is one in the directory that a client has asked for,

@@ -189,7 +189,7 @@ func TestNewReplicaStartsOnTheRequestedDiskAndIsPinned(t *testing.T) {
 		}
 		pl := shardPlanner{
 			cluster: o.cluster, index: o.index, places: d.places, table: mover.NewTable(d.places.shards, nil),
-			requests: requests, spreadAtOnce: true, overheads: map[string]int64{},
+			requests: requests, overheads: map[string]int64{},
 		}
 		s := pl.place(o.cluster.image.Topic("a"), p, p.Replicas[0])
 		if s.Disk != disk || d.places.placeOf(p) != s || !requests.pins.Partitions["a-0"] {

@@ -206,11 +206,6 @@ func (r *recovery) finishQuery(c *kit.Context, number uint64) {
 		r.recordStates(c, g.check, g.all)
 		return
 	}
-	if r.cluster.image == nil || !r.cluster.image.Reads(image.SalvageFormat) {
-		for i := range g.all { // An older version would refuse the whole response.
-			g.all[i].replicaState.Bounds = nil
-		}
-	}
 	statesMethod.Answer(*g.peer, g.all, nil)
 }
 
@@ -225,7 +220,7 @@ func (r *recovery) onStateRequest(c *kit.Context, m link.Incoming) {
 }
 
 // onStateResponse handles another node's response, and reports whether the call belonged to a quorum-loss
-// check. If the call failed, perhaps because the node runs an older version, the states of its replicas
+// check. If the call failed, the states of its replicas
 // stay unknown.
 func (r *recovery) onStateResponse(c *kit.Context, m link.Returned) bool {
 	check, is := r.calls[m.Token]

@@ -216,12 +216,12 @@ func (w *witnesses) scheduleCheck(c *kit.Context) {
 
 // check reports the witnesses that groups have removed, and local witnesses that have failed.
 func (w *witnesses) check(c *kit.Context) {
-	if w.cluster.image == nil || !controller.WitnessesAllowed(w.cluster.image) {
+	if w.cluster.image == nil {
 		return
 	}
 	for topic := range w.cluster.image.Topics() {
 		w.reconcile(c, topic, topic.Partitions...)
-		request := controller.AssignWitnesses{ID: topic.ID, Avoid: controller.NoBroker}
+		request := controller.AssignWitnesses{ID: topic.ID}
 		for _, p := range topic.Partitions {
 			if left := w.left(p); len(left) > 0 {
 				request.Left = append(request.Left, controller.LeftWitnesses{Partition: p.Index, Replicas: left})

@@ -214,7 +214,7 @@ func (w *world) seats() controller.AssignWitnesses {
 	w.Helper()
 	w.clock.Advance(witnessCheckDelay)
 	request, is := kittest.Expect[metadata.Submit](w, w.metadata, time.Second).Request.(controller.AssignWitnesses)
-	if !is || request.ID != topic(1) || request.Avoid != controller.NoBroker {
+	if !is || request.ID != topic(1) {
 		w.Fatalf("got %+v", request)
 	}
 	return request

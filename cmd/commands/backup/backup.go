@@ -90,9 +90,6 @@ func printWritten(s *session.Session, written *jobs.Written) error {
 	if !written.Complete() {
 		s.Note("%s", gaps(&written.Summary))
 	}
-	if !written.Cut && len(written.Unsaved) == 0 {
-		s.Note("Until all nodes are upgraded, a backup may have transactions only in part.")
-	}
 	if open := written.Unstable; len(open) > 0 {
 		s.Note("Open transactions are not in the backup. They have records in %s, such as %s.",
 			counted(len(open), "partition"), open[0])

@@ -37,7 +37,7 @@ func (e *eventsCommand) Run(ctx context.Context, node *nodeapi.Client, out *show
 	}
 	report, err := node.Events(ctx, query)
 	if err != nil {
-		return explainOlderNode(err, "events")
+		return err
 	}
 	if out.JSON {
 		return out.Value(report)

@@ -23,7 +23,7 @@ func (m *maintenanceCommand) Run(ctx context.Context, node *nodeapi.Client, out 
 	on := m.State == "on"
 	changed, err := node.Change(ctx, admin.Maintenance{ID: m.ID, On: &on})
 	if err != nil {
-		return explainOlderNode(err, "maintenance")
+		return err
 	}
 	printLine(out, "%s", changed.Message)
 	if !on {

@@ -17,14 +17,13 @@ type automaticMovesCommand struct {
 }
 
 func (a *automaticMovesCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	err := submit(ctx, node, out, admin.AutomaticMoves{On: new(a.State == "on")})
-	return explainOlderNode(err, "automatic-moves")
+	return submit(ctx, node, out, admin.AutomaticMoves{On: new(a.State == "on")})
 }
 
 func (*planCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	plan, err := node.Plan(ctx)
 	if err != nil {
-		return explainOlderNode(err, "plan")
+		return err
 	}
 	if out.JSON {
 		return out.Value(plan)

@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"encoding/json"
-	"net/http"
-	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -11,7 +9,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 func TestMaintenanceWaitsForTheLeadersAndNamesThoseThatStay(t *testing.T) {
@@ -80,19 +77,4 @@ func TestARepairedNodeIsAWarningOnly(t *testing.T) {
 		w.run(2, &statusCommand{}).succeeds("failed, replaced", "remove it with chronik-server cluster remove-node 4")
 		w.expectMetrics("failed_nodes 1", "automatic_moves 1")
 	})
-}
-
-func TestANodeOfAnOlderVersionIsNamedAndChangesNothing(t *testing.T) {
-	routes := http.NewServeMux()
-	for _, path := range []string{"/admin/rebalance", "/admin/remove-node"} {
-		routes.HandleFunc("POST "+path, func(http.ResponseWriter, *http.Request) { t.Errorf("got a request for %s", path) })
-	}
-	old := httptest.NewServer(routes)
-	defer old.Close()
-	for name, c := range map[string]command{
-		"plan": &planCommand{}, "maintenance": &maintenanceCommand{}, "automatic-moves": &automaticMovesCommand{},
-		"remove-node --cancel": &removeNodeCommand{Cancel: true}, "rebalance --keep-manual": &rebalanceCommand{KeepManual: true},
-	} {
-		invoke(t, nodeapi.At(old.URL, "", nil), c).fails("older version", name)
-	}
 }

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,9 +26,6 @@ type addReplicasCommand struct {
 
 func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	err := submit(ctx, node, out, admin.Rebalance{KeepManual: r.KeepManual})
-	if err != nil && r.KeepManual {
-		return explainOlderNode(err, "rebalance --keep-manual")
-	}
 	if err != nil {
 		return err
 	}
@@ -61,7 +57,7 @@ func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 func balanceExceptions(s *admin.Status) []string {
 	found := s.RackWarnings()
 	for _, node := range s.Nodes {
-		state := cmp.Or(node.State, admin.NodeActive) // an older version has no states
+		state := node.State
 		switch {
 		case !node.Registered:
 			state = "not joined"
@@ -81,9 +77,6 @@ func balanceExceptions(s *admin.Status) []string {
 
 func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	err := submit(ctx, node, out, admin.AddReplicas{Topics: r.Topics})
-	if err != nil && len(r.Topics) > 0 {
-		return explainOlderNode(err, "add-replicas for single topics")
-	}
 	if err != nil {
 		return err
 	}

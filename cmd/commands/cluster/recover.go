@@ -8,7 +8,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata"
-	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
@@ -74,7 +73,6 @@ func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err er
 		if err := storeRecovery(stopped, forced); err != nil {
 			return err
 		}
-		noteDowngrade(out, stored.Image, skip)
 		return adopt(stopped.Dir, out)
 	}
 	if err := r.check(others); err != nil {
@@ -93,16 +91,7 @@ func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err er
 		fmt.Fprintf(out, "nodes %s must not come back with their data: empty their directories first\n",
 			show.IDs(others, ", "))
 	}
-	noteDowngrade(out, stored.Image, skip)
 	return nil
-}
-
-// noteDowngrade says if an entry of the metadata log rules out going back to a release.
-func noteDowngrade(out io.Writer, i *image.Image, entry []byte) {
-	command, err := metadatapb.DecodeCommand(entry)
-	if err == nil && downgrade.RaisesOldest(i.Format(), command.GetFormat()) {
-		fmt.Fprintln(out, "the cluster can no longer go back to an earlier release; cluster status says why")
-	}
 }
 
 // lossReport returns the entry of the metadata log that reports the recovery.

@@ -27,8 +27,7 @@ const (
 	// silenceSlack is how much longer than --within a forced removal is awaited. The node must first have
 	// been unreachable for that whole time, and the removal comes after that.
 	silenceSlack = 15 * time.Second
-	// restartTime is how long a request is repeated without an answer. A node of an older version does not
-	// answer any more once it has left.
+	// restartTime is how long a request is repeated without an answer.
 	restartTime = 30 * time.Second
 	// progressEvery is the time between two lines that differ only in the bytes and the time left.
 	progressEvery = 10 * time.Second
@@ -44,7 +43,7 @@ func (r *removeNodeCommand) review() ops.Review {
 }
 
 // Run stores the removal and then only watches it, so that it does not undo a cancellation. The request is
-// repeated only while the cluster has not stored it, which it cannot while a node runs an older version.
+// repeated only while the cluster has not stored it.
 func (r *removeNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	if r.Cancel {
 		return r.cancel(ctx, node, out)
@@ -78,8 +77,7 @@ func (r *removeNodeCommand) cancel(ctx context.Context, node *nodeapi.Client, ou
 	if r.Force || r.Fewer {
 		return ops.Misuse("--cancel cannot be combined with --force or --fewer-replicas")
 	}
-	err := submit(ctx, node, out, admin.CancelRemoval{ID: r.ID})
-	return explainOlderNode(err, "remove-node --cancel")
+	return submit(ctx, node, out, admin.CancelRemoval{ID: r.ID})
 }
 
 // removalWatcher follows one removal.

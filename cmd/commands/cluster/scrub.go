@@ -73,9 +73,6 @@ func (s *Scrub) Run(ctx context.Context, asked *nodeapi.Client, out *show.Printe
 }
 
 func notScrubbed(node int32, err error) error {
-	if nodeapi.LacksRoute(err) {
-		err = errors.New("it runs an older version")
-	}
 	return fmt.Errorf("node %d could not be scrubbed: %w", node, err)
 }
 

@@ -25,9 +25,6 @@ func printStatus(out *show.Printer, s *admin.Status) {
 	printNodes(out, s)
 	printLinks(out, s)
 	printDisks(out, s)
-	if s.Downgrade != nil {
-		printLine(out, "can go back to %s", show.Text(s.Downgrade.String()))
-	}
 	printCounts(out, s)
 	printPartitions(out, s.Unsettled)
 	if s.Strays > 0 {

@@ -57,11 +57,3 @@ func (n *news) print(out *show.Printer, lines ...string) {
 	}
 	*n = current
 }
-
-// explainOlderNode replaces the error of a node that lacks the route for a command.
-func explainOlderNode(err error, command string) error {
-	if nodeapi.LacksRoute(err) {
-		return fmt.Errorf("the node runs an older version, which does not have cluster %s", command)
-	}
-	return err
-}

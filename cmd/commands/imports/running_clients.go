@@ -14,9 +14,8 @@ import (
 )
 
 // errOlderNode refuses a new cluster in which clients that keep running through the move would lose records.
-var errOlderNode = errors.New("the new cluster is no Chronik, or one of its nodes runs an older version or " +
-	"has yet to join. It would reuse the producer ids and leader epochs of the source: upgrade and start all " +
-	"nodes first. Nothing was copied")
+var errOlderNode = errors.New("the new cluster is no Chronik, or runs an older version. It would reuse " +
+	"the producer ids and leader epochs of the source: upgrade it first. Nothing was copied")
 
 // checkCopies makes sure that the cluster can create a topic as a copy, and hold it. All its nodes then also
 // give out producer ids that no other cluster has.

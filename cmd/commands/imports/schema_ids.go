@@ -94,11 +94,6 @@ func (r *run) skipSchemaIDs(ctx context.Context) error {
 		Op: kadm.AppendConfig, Name: kafkaconfig.RegistryIDGaps, Value: new(strings.Join(r.schemaGaps, ",")),
 	}})
 	for _, answer := range answers {
-		if errors.Is(answer.Err, kerr.InvalidConfig) {
-			r.note("The new cluster has an older version, whose schema registry can give out ids that the source " +
-				"uses later. Register nothing there before the last import.")
-			continue
-		}
 		err = errors.Join(err, ops.Refused(answer.Err, answer.ErrMessage))
 	}
 	if err != nil {

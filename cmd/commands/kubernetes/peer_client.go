@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -47,9 +46,6 @@ func (c peerClient) ask(ctx context.Context, address string, request discovery.R
 	var response discovery.Response
 	if body, err = c.peers.Discover(ctx, address, body); err == nil {
 		err = json.Unmarshal(body, &response)
-	}
-	if errors.Is(err, link.ErrNoDiscovery) {
-		err = errors.New("the node runs an older version")
 	}
 	if err != nil {
 		return discovery.Response{Outcome: discovery.Wait, Reason: err.Error()}

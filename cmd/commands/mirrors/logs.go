@@ -35,7 +35,7 @@ type logs struct {
 	node    *nodeapi.Client
 	mirror  image.Mirror
 	leaders *logreader.Leaders
-	// oneBatch makes each read of the source fetch a single batch. Nodes of older releases refuse that.
+	// oneBatch makes each read of the source fetch a single batch.
 	oneBatch bool
 }
 

@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/metadata/downgrade"
-	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -16,15 +14,14 @@ import (
 type Command struct {
 	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of this node ($CHRONIK_CONFIG)."`
 
-	Sort    SortCommand    `cmd:"" help:"Move the records of a stopped node from the write-ahead log into Kafka segments, for Kafka's tools or before a downgrade."`
+	Sort    SortCommand    `cmd:"" help:"Move the records of a stopped node from the write-ahead log into Kafka segments, for Kafka's tools."`
 	Verify  VerifyCommand  `cmd:"" help:"Read all data of a stopped node and name what is damaged. Changes nothing."`
 	Salvage SalvageCommand `cmd:"" help:"Give up the damaged data of a stopped node, so that it starts with all the rest."`
 }
 
 // SortCommand is chronik-server storage sort.
 type SortCommand struct {
-	For  *string `name:"for" placeholder:"VERSION" help:"Fail, and change nothing, unless this node can go back to that release."`
-	JSON bool    `name:"json" help:"Print JSON, for programs."`
+	JSON bool `name:"json" help:"Print JSON, for programs."`
 }
 
 // Report is the result of Sort.
@@ -32,31 +29,16 @@ type Report struct {
 	// Partitions is the number of partitions that were changed.
 	Partitions  int   `json:"partitions"`
 	SortedBytes int64 `json:"sorted_bytes"`
-	// PendingBatches stay in the WAL as Raft entries, which a start of any version replays.
+	// PendingBatches stay in the WAL as Raft entries, which the next start replays.
 	PendingBatches int `json:"pending_batches"`
 	// MetadataFormat is the format that a version has to read, or 0 if the cluster has not recorded one.
 	MetadataFormat int32 `json:"metadata_format"`
 	// AwaitingBucket are the partitions whose eviction of local records is not complete.
 	AwaitingBucket []string `json:"awaiting_bucket"`
-	// Downgrade says how far this node can go back. It does not cover the disks of other nodes.
-	Downgrade downgrade.Limit `json:"downgrade"`
 }
 
 // Run sorts the data directory and prints the report.
 func (c *SortCommand) Run(ctx context.Context, settings *config.Config, out *show.Printer) error {
-	var notes []string
-	if c.For != nil {
-		target, err := downgrade.Parse(*c.For)
-		if err != nil {
-			return ops.Misuse("--for: %v", err)
-		}
-		if err := checkDowngrade(vfs.OS(), settings, target); err != nil {
-			return err
-		}
-		if backups := target.UnreadableBackups(); backups != "" {
-			notes = append(notes, fmt.Sprintf("note: %s cannot restore %s", target, backups))
-		}
-	}
 	report, err := Sort(ctx, vfs.OS(), settings)
 	if err != nil {
 		return err
@@ -64,7 +46,7 @@ func (c *SortCommand) Run(ctx context.Context, settings *config.Config, out *sho
 	if out.JSON {
 		return out.Value(report)
 	}
-	_, err = fmt.Fprintln(out, strings.Join(append(notes, report.lines()...), "\n"))
+	_, err = fmt.Fprintln(out, strings.Join(report.lines(), "\n"))
 	return err
 }
 
@@ -72,10 +54,8 @@ func (r *Report) lines() []string {
 	var lines []string
 	if r.PendingBatches > 0 {
 		lines = append(lines, fmt.Sprintf("batches that only a running node can apply: %d; they stay in the "+
-			"write-ahead log, where earlier versions find them and Kafka's tools do not", r.PendingBatches))
+			"write-ahead log, where Kafka's tools do not find them", r.PendingBatches))
 	}
-	lines = append(lines, "note: the data of this node can go back to "+r.Downgrade.String(),
-		"note: other nodes may have stored more since this one stopped; cluster status at one of them says so")
 	if len(r.AwaitingBucket) > 0 {
 		lines = append(lines, "this node has yet to verify the objects of these partitions in the bucket: "+
 			strings.Join(r.AwaitingBucket, ", "))

@@ -6,12 +6,10 @@
 //  2. It applies the entries that are known to be committed, and writes checkpoints.
 //  3. It copies the batches in passes, each of which ends with checkpoints and frees WAL files.
 //  4. It opens each log without the shared log and writes a last checkpoint. So the partition gets its
-//     directory and its producer snapshot, and a State that earlier versions can read.
-//  5. It lowers the version of the WAL files, if no partition has failed.
+//     directory and its producer snapshot.
+//  5. It frees the remaining WAL files, if no partition has failed.
 //
-// Steps 2 to 4 write only what a running node could write, so the command may end at any moment. Earlier
-// versions refuse the WAL until step 5 is complete. With --for, the command first opens the node on an
-// overlay, and ends if package downgrade rules out that release.
+// All steps write only what a running node could write, so the command may end at any moment.
 //
 // storage verify and storage salvage print the reports of package salvage.
 //

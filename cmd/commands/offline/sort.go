@@ -61,7 +61,7 @@ func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, er
 	if all.assigned, err = all.readMetadata(home); err != nil {
 		return Report{}, fmt.Errorf("sorting is not complete, and can be repeated: read the metadata: %w", err)
 	}
-	all.atHome, all.report.Downgrade = home.WAL.Groups(), all.downgradeLimit(home)
+	all.atHome = home.WAL.Groups()
 	err = all.sortShard(ctx, home)
 	config.Recorded = home.Dir.ShardMarks()
 	found := shard.Find(fs, home.Dir, settings.Disks()[1:])
@@ -113,7 +113,7 @@ func (all *nodeSorting) sortShard(ctx context.Context, node *storage.Stopped) er
 	if err = errors.Join(append(s.failed, err)...); err != nil {
 		return err
 	}
-	return node.Downgrade()
+	return node.FreeFiles()
 }
 
 func (s *sorting) run(ctx context.Context) error {
@@ -176,7 +176,7 @@ func (s *sorting) replay(id wal.GroupID) (opened bool, err error) {
 	}
 	r, reached := s.replicas[id], state.Checkpoint
 	if r != nil && r.id != 0 {
-		// Not every earlier version can read the checkpoint of an incomplete eviction.
+		// An eviction needs the bucket, so it waits for a running node.
 		if reached, err = group.Committed(state, r.id, partition.BeforeEviction(state.Entries)); err != nil {
 			return false, err
 		}

@@ -87,12 +87,6 @@ func files(t *testing.T, disk *vfs.Mem, dir, suffix string) (paths []string, con
 
 func (f *filled) walDir() string { return cmp.Or(f.settings.Storage.WALDir, "/data/wal") }
 
-// downgraded reports whether the newest WAL file has version 2.
-func (f *filled) downgraded(t *testing.T, disk *vfs.Mem) bool {
-	_, logs := files(t, disk, f.walDir(), ".wal")
-	return logs[len(logs)-1][8] == 2
-}
-
 func checkSegments(t *testing.T, disk *vfs.Mem, partition int) {
 	t.Helper()
 	_, segments := files(t, disk, fmt.Sprint("/data/topics/orders-", partition), ".log")
@@ -108,7 +102,7 @@ func checkSegments(t *testing.T, disk *vfs.Mem, partition int) {
 	}
 }
 
-// checkSorted checks that the durable part of a disk has everything that an earlier version needs.
+// checkSorted checks that the durable part of a disk has all records in segment files.
 func (f *filled) checkSorted(t *testing.T, disk *vfs.Mem) {
 	t.Helper()
 	disk = disk.DurableClone()
@@ -116,12 +110,6 @@ func (f *filled) checkSorted(t *testing.T, disk *vfs.Mem) {
 		checkSegments(t, disk, p)
 		if names, _ := files(t, disk, fmt.Sprint("/data/topics/orders-", p), ".snapshot"); len(names) == 0 {
 			t.Fatalf("partition %d has no producer snapshot", p)
-		}
-	}
-	names, contents := files(t, disk, f.walDir(), "")
-	for i, name := range names {
-		if path.Ext(name) == ".index" || path.Ext(name) == ".wal" && contents[i][8] != 2 {
-			t.Fatalf("%s is not a file of version 2", name)
 		}
 	}
 	node, err := storage.OpenStopped(storage.Config{
@@ -169,9 +157,7 @@ func TestSortSurvivesAPowerLossBeforeEachSync(t *testing.T) {
 	}), &f.settings)
 	must(t, err)
 	for i, disk := range remains {
-		if remains[i] = nil; f.downgraded(t, disk) {
-			f.checkSorted(t, disk)
-		}
+		remains[i] = nil
 		f.sort(t, disk)
 	}
 }
@@ -190,8 +176,8 @@ func TestInterruptedSortGoesOnWithLittleSpace(t *testing.T) {
 		}
 		return nil
 	}), &f.settings)
-	if !errors.Is(err, context.Canceled) || f.downgraded(t, f.stopped) {
-		t.Fatalf("got %v, want an interruption and the WAL at its version", err)
+	if !errors.Is(err, context.Canceled) {
+		t.Fatalf("got %v, want an interruption", err)
 	}
 	f.sort(t, f.stopped)
 }
@@ -208,8 +194,8 @@ func TestDamagedBatchFailsTheSortAndSparesOtherPartitions(t *testing.T) {
 	}
 	flip()
 	_, err := Sort(t.Context(), f.stopped, &f.settings)
-	if text := fmt.Sprint(err); !strings.Contains(text, "orders-0") || !strings.Contains(text, "damaged") || f.downgraded(t, f.stopped) {
-		t.Fatalf("got %v, want the damage reported and the WAL at its version", err)
+	if text := fmt.Sprint(err); !strings.Contains(text, "orders-0") || !strings.Contains(text, "damaged") {
+		t.Fatalf("got %v, want the damage reported", err)
 	}
 	checkSegments(t, f.stopped, 1)
 	flip()

@@ -14,9 +14,6 @@ import (
 // Node returns a client for the HTTP listener of a node of the selected cluster.
 func (s *Session) Node() (*nodeapi.Client, error) {
 	node, err := s.findNode()
-	if err == nil && s.downgrade != nil {
-		s.downgrade.useNode(s.Context, node)
-	}
 	return node, err
 }
 

@@ -23,7 +23,6 @@ func Run(world World, flags *Flags, command func(*Session) error) error {
 	defer world.abort(nil)
 	s := New(world, flags)
 	defer s.Close()
-	defer s.noteDowngrade()
 	err := s.dials.explain(command(s))
 	switch cause := context.Cause(world.Context); {
 	case !errors.Is(cause, kerr.SaslAuthenticationFailed), errors.Is(err, cause):

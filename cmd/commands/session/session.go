@@ -58,7 +58,6 @@ type Session struct {
 	open       []*kgo.Client
 	choice     NodeChoice
 	dials      dialWatch
-	downgrade  *downgradeWatch // nil for a command that stores nothing
 
 	registry          *sr.Client // nil until it is needed
 	registryTransport *registryTransport
@@ -164,9 +163,6 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 
 // connect returns a client that the cluster has answered.
 func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
-	if s.downgrade != nil {
-		options = append(options, kgo.WithHooks(s.downgrade))
-	}
 	if s.target.file.ID != "" { // A cluster that sends its clients to another one still serves its commands.
 		options = append(options, kgo.SoftwareNameAndVersion("chronik", "1"))
 	}
@@ -177,7 +173,7 @@ func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.downgrade.ping(s.Context, client); err != nil {
+	if err := client.Ping(s.Context); err != nil {
 		client.Close()
 		return nil, err
 	}

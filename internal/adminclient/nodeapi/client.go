@@ -195,7 +195,7 @@ func (a *Client) Clients(ctx context.Context) (clients admin.Clients, err error)
 	return clients, err
 }
 
-// Config returns the settings that the node applies. For an older node, LacksRoute(err) is true.
+// Config returns the settings that the node applies.
 func (a *Client) Config(ctx context.Context) (settings admin.NodeConfig, err error) {
 	err = a.Read(ctx, "/admin/config", &settings)
 	return settings, err

@@ -34,8 +34,3 @@ func IsTemporary(err error) bool {
 	status := StatusOf(err)
 	return err != nil && !IsDenied(err) && (status == 0 || status >= http.StatusInternalServerError)
 }
-
-// LacksRoute reports whether a request has failed because the node runs a version without its route.
-func LacksRoute(err error) bool {
-	return StatusOf(err) == http.StatusNotFound || StatusOf(err) == http.StatusMethodNotAllowed
-}

@@ -2,8 +2,6 @@ package nodeapi
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -23,18 +21,10 @@ func (a *Client) Live(ctx context.Context) error {
 // Healthy returns an error unless the node's status is free of problems. It needs no credentials.
 func (a *Client) Healthy(ctx context.Context) error {
 	code, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, "/readyz?include=cluster", nil)
-	switch {
-	case err != nil || code == http.StatusOK:
+	if err != nil || code == http.StatusOK {
 		return err
-	case code != http.StatusBadRequest:
-		return fmt.Errorf("%s: %s", a.name(), refusal(code, body))
 	}
-	// During a package upgrade the node is older than this command, and shows its status to everybody.
-	status, err := a.Status(ctx)
-	if err == nil && !status.Healthy() {
-		err = errors.New("the cluster needs attention; cluster status says why")
-	}
-	return err
+	return fmt.Errorf("%s: %s", a.name(), refusal(code, body))
 }
 
 // StopObstacle returns why the node should not be stopped now, or "". It needs no credentials.
@@ -51,17 +41,4 @@ func (a *Client) StopObstacle(ctx context.Context, asked admin.StopQuery) (strin
 		return fmt.Sprintf("%s should keep running: %s", a.name(), refusal(code, body)), nil
 	}
 	return "", fmt.Errorf("%s: %s", a.name(), refusal(code, body))
-}
-
-// OldestRelease returns the oldest release to which the cluster may go back, or "" if the node does not say.
-// It sends no secret and never prompts.
-func (a *Client) OldestRelease(ctx context.Context) string {
-	var health struct {
-		Oldest string `json:"oldest_release"`
-	}
-	_, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, "/admin/health?include=downgrade", nil)
-	if err != nil || json.Unmarshal(body, &health) != nil {
-		return ""
-	}
-	return health.Oldest
 }

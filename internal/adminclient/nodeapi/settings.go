@@ -2,7 +2,6 @@ package nodeapi
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -11,7 +10,7 @@ import (
 // Settings returns the settings of the cluster.
 func (a *Client) Settings(ctx context.Context) (settings admin.ClusterSettings, err error) {
 	err = a.Read(ctx, "/admin/settings", &settings)
-	return settings, explainNoSettings(err)
+	return settings, err
 }
 
 // ChangeSetting sets or unsets a setting of the cluster, or with DryRun says what that would do.
@@ -19,12 +18,5 @@ func (a *Client) ChangeSetting(
 	ctx context.Context, change admin.ChangeSetting,
 ) (result admin.SettingChanged, err error) {
 	err = a.do(ctx, http.MethodPost, "/admin/settings", change, &result)
-	return result, explainNoSettings(err)
-}
-
-func explainNoSettings(err error) error {
-	if LacksRoute(err) {
-		return fmt.Errorf("the node runs an older version, which has no settings of the cluster: %w", err)
-	}
-	return err
+	return result, err
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/internal/schema"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 var samples = map[schema.Type]string{
@@ -21,7 +22,7 @@ func TestBOMLineEndsAndCommentsDoNotChangeTheNormalizedText(t *testing.T) {
 			lineEnd = " \r\n"
 		}
 		clean, err := Parse(schema.Source{Type: format, Text: text}, schema.DefaultLimits)
-		text = byteOrderMark + strings.ReplaceAll(text, "\n", lineEnd)
+		text = textfile.Mark + strings.ReplaceAll(text, "\n", lineEnd)
 		other, otherErr := Parse(schema.Source{Type: format, Text: text}, schema.DefaultLimits)
 		if err := errors.Join(err, otherErr); err != nil {
 			t.Fatalf("%s: %v", format, err)
@@ -53,7 +54,7 @@ func TestLimitsAreExact(t *testing.T) {
 
 func TestParseNamesTheCause(t *testing.T) {
 	for want, source := range map[string]schema.Source{
-		"is empty":      {Type: " json ", Text: byteOrderMark + "\r\n"},
+		"is empty":      {Type: " json ", Text: textfile.Mark + "\r\n"},
 		"UTF-8":         {Text: "\xff\xfe{\x00"},
 		`"XML" is not`:  {Type: "XML", Text: "<a/>"},
 		`reference "a"`: {Text: `"int"`, Dependencies: []schema.Dependency{{Name: "a"}}},
@@ -78,7 +79,7 @@ func TestDiffShowsChangedLines(t *testing.T) {
 	if got := Diff("v1", "v2", before, Pretty(schema.Avro, `["null","long"]`)); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	if got := Diff("v1", "v2", before, Pretty(schema.Avro, byteOrderMark+"[\"null\",\r\n\"int\"]")); got != "" {
+	if got := Diff("v1", "v2", before, Pretty(schema.Avro, textfile.Mark+"[\"null\",\r\n\"int\"]")); got != "" {
 		t.Errorf("equal schemas differ:\n%s", got)
 	}
 }

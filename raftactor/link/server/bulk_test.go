@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/grpc"
 
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
@@ -253,51 +252,4 @@ func (j joining) join(w *world, to *node) wire.Kind {
 		w.t.Fatal(err)
 	}
 	return answer.Items[0].Kind
-}
-
-// olderPeer accepts no bulk connections, and passes on the items of its bulk streams.
-type olderPeer struct {
-	wire.Server
-	items chan wire.Item
-}
-
-func (p olderPeer) Control(stream grpc.ServerStream) error {
-	err := errors.Join(stream.RecvMsg(new(wire.Frame)),
-		stream.SendMsg(&wire.Frame{Items: []wire.Item{{Kind: wire.Welcome, Hello: new(hello(2)), Number: 7}}}))
-	<-stream.Context().Done()
-	return err
-}
-
-func (p olderPeer) Bulk(stream grpc.ServerStream) error {
-	for {
-		var frame wire.Frame
-		if err := stream.RecvMsg(&frame); err != nil {
-			return err
-		}
-		p.items <- frame.Items[0]
-	}
-}
-
-func TestAnOlderPeerGetsAppendsOnAStream(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w, older := inMemory(t), olderPeer{items: make(chan wire.Item, 8)}
-		listener, s := w.newListener(), grpc.NewServer(grpc.ForceServerCodecV2(wire.Codec{}))
-		s.RegisterService(wire.Service(), older)
-		go func() { _ = s.Serve(listener) }()
-		defer s.Stop()
-		a := w.newNode(1, func(_ *server.Config, o *link.Options) { o.Connections = 4 })
-		a.dial(2, listener.Addr().String())
-		until[link.Up](t, a.events)
-		for range 2 {
-			if got := receive(t, older.items); got.Kind != wire.Join || got.Number != 7 {
-				t.Fatalf("got %+v, want a stream that joins the session", got)
-			}
-		}
-		for group := range wal.GroupID(4) {
-			a.peers.Send(2, group, []*raftpb.Message{appendTo(1, 10)})
-			if got := receive(t, older.items); got.Kind != wire.Raft || got.Group != group {
-				t.Fatalf("got %+v, want the append of group %d", got, group)
-			}
-		}
-	})
 }

@@ -117,18 +117,3 @@ func TestACertificateHasToNameItsNode(t *testing.T) {
 		}
 	})
 }
-
-func TestABulkStreamNeedsTheCertificateOfItsSession(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w, ca, h := inMemory(t), authority.New(t, "Company"), hello(3)
-		n := w.certifiedNode(1, ca, map[int32][]string{3: {"three:1"}})
-		welcome, err := w.exchange(n, mutual(t, ca, hosts("three")), wire.ControlMethod, wire.Item{Kind: wire.Greet, Hello: &h})
-		if err != nil || welcome.Kind != wire.Welcome {
-			t.Fatalf("got %+v and %v", welcome, err)
-		}
-		_, err = w.exchange(n, mutual(t, ca, hosts("app")), wire.BulkMethod, wire.Item{Kind: wire.Join, Number: welcome.Number})
-		if err == nil || !strings.Contains(err.Error(), "another connection") {
-			t.Errorf("got %v, want a refusal", err)
-		}
-	})
-}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"path"
@@ -77,7 +78,7 @@ func (h *handler) isJoinHost(host string) bool {
 }
 
 func (h *handler) discover(request Discovery) []wire.Item {
-	body, err := []byte(nil), link.ErrNoDiscovery
+	body, err := []byte(nil), errors.New("the node takes no discovery requests")
 	if h.config.Discover != nil {
 		body, err = h.config.Discover(request)
 	}

@@ -35,8 +35,9 @@ type session struct {
 	certificate *x509.Certificate          // of the control stream; nil without TLS
 	unconfirmed atomic.Pointer[link.Hello] // see reportHello
 
-	directory string // of the peer
-	attempt   uint64 // number of the connection attempt within that process
+	greet     wire.Item // that has opened the session
+	directory string    // of the peer
+	attempt   uint64    // number of the connection attempt within that process
 	cancel    context.CancelCauseFunc
 	ctx       context.Context // ended by cancel; nil over a Transport
 	bulkConns atomic.Int32    // that have asked to join
@@ -178,6 +179,9 @@ func (s *session) deliver(items []wire.Item) int {
 func (s *session) handleOne(item *wire.Item) error {
 	switch item.Kind {
 	case wire.Ping:
+		if err := s.handler.checkRelease(&s.greet); err != nil { // The dialler may have probed the peer meanwhile.
+			return err
+		}
 		if peers := s.handler.config.Peers; peers != nil && peers.DeferPong(s.node, item.Number) {
 			return nil
 		}
@@ -225,7 +229,7 @@ func (s *session) call(item *wire.Item) {
 	s.mu.Unlock()
 	switch {
 	case !known:
-		s.fail(item.Number, fmt.Sprintf("unknown service %d", item.Service))
+		s.fail(item.Number, fmt.Sprintf("%s %d", link.UnknownService, item.Service))
 	case tooMany:
 		s.fail(item.Number, link.ErrBusy.Error())
 	case !twice:
@@ -272,7 +276,7 @@ func (s *session) openAside() *wire.Outbox {
 	return outbox
 }
 
-// answerAside sends large answers on a stream or connection of their own, until ctx ends.
+// answerAside sends large answers on a connection of their own, until ctx ends.
 func (s *session) answerAside(ctx context.Context, outbox *wire.Outbox, stream wire.Sender) {
 	defer func() {
 		if reason := recover(); reason != nil {

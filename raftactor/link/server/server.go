@@ -23,9 +23,9 @@ import (
 )
 
 var (
-	errNoHello  = errors.New(wire.NoHello)
+	errNoHello  = errors.New("no hello came")
 	errReplaced = errors.New("replaced by another connection of the same node")
-	errBulk     = errors.New("the bulk stream has ended")
+	errBulk     = errors.New("the bulk connection has ended")
 	errStale    = errors.New("a later connection of the same node is already open")
 	errJoining  = errors.New("the node is still asking to join a cluster")
 )
@@ -167,7 +167,7 @@ func (h *handler) refuseCertificate(stream grpc.ServerStream, greet *wire.Item, 
 // welcome returns the response to a hello, and reports whether s is now the peer's session. The response is
 // zero for an attempt that the peer has abandoned, or that Config.Postpone drops.
 func (h *handler) welcome(s *session, greet *wire.Item) (answer wire.Item, admitted bool) {
-	err := h.check(greet.Hello)
+	err := cmp.Or(h.check(greet.Hello), h.checkRelease(greet))
 	if h.postpones(greet.Hello) {
 		return wire.Item{}, false
 	}
@@ -207,13 +207,12 @@ func (h *handler) shouldAskPosition(remote *link.Hello) bool {
 		link.Check(local, *remote) == nil && h.config.TrustsPosition != nil && h.config.TrustsPosition(remote.Node)
 }
 
-// completeAnswer adds the optional items that the peer understands: to a Welcome the peer's last seen WAL
-// position, and to a Refuse this node's hello. The duplicate of a running node gets the position too, so
-// that it stops and does not vote through other nodes.
+// completeAnswer adds to a Welcome the peer's last seen WAL position, and to a Refuse this node's hello. The
+// duplicate of a running node gets the position too, so that it stops and does not vote through other nodes.
 func (h *handler) completeAnswer(greet *wire.Item, answer wire.Item) []wire.Item {
 	duplicate := h.checkDuplicate(greet.Hello)
 	verifies := answer.Kind == wire.Welcome || duplicate != nil && answer.Text == duplicate.Error()
-	if !verifies && greet.Number&wire.FlagRefuserHello != 0 {
+	if !verifies {
 		self := h.config.Self.Hello()
 		by := wire.Item{Kind: wire.Greet, Hello: &self}
 		if h.shouldAskPosition(greet.Hello) {
@@ -227,40 +226,6 @@ func (h *handler) completeAnswer(greet *wire.Item, answer wire.Item) []wire.Item
 	}
 	seen := positions.Seen(greet.Hello.Node, greet.Hello.Directory)
 	return []wire.Item{answer, {Kind: wire.Mark, Mark: seen}}
-}
-
-// Bulk implements wire.Server, for peers that know no bulk connections. It reads on the handler's goroutine:
-// when the session ends, the peer closes the connection, and messages until then are ignored.
-func (h *handler) Bulk(stream grpc.ServerStream) error {
-	var frame wire.Frame
-	if err := stream.RecvMsg(&frame); err != nil {
-		return err
-	}
-	if len(frame.Items) != 1 || frame.Items[0].Kind != wire.Join {
-		return errNoHello
-	}
-	s := h.find(frame.Items[0].Number)
-	if s == nil || !s.certificate.Equal(certificateOf(stream.Context())) { // Session numbers are no secret.
-		return errReplaced
-	}
-	defer s.cancel(errBulk) // however this ends, so does the session
-	if wire.IsAside(stream.Context()) {
-		outbox := s.openAside()
-		h.others.Go(func() { s.answerAside(stream.Context(), outbox, stream) })
-	}
-	for {
-		if err := stream.RecvMsg(&frame); err != nil {
-			return err
-		}
-		if s.over.Load() {
-			return errReplaced
-		}
-		if err := s.handle(frame.Items); err != nil {
-			s.cancel(err)
-			return err
-		}
-		clear(frame.Items)
-	}
 }
 
 // check returns an error if the node with this hello may not connect.
@@ -279,6 +244,14 @@ func (h *handler) check(hello *link.Hello) error {
 			"announce it with cluster add-node", hello.Node, hello.Raft, local.Node)
 	}
 	return h.checkDuplicate(hello)
+}
+
+// checkRelease returns an error if the release of the node that has sent a Greet rules out a link.
+func (h *handler) checkRelease(greet *wire.Item) error {
+	if h.config.Peers == nil {
+		return nil
+	}
+	return h.config.Peers.CheckRelease(greet.Hello, greet.Number)
 }
 
 // mayJoinClusterOf reports whether the local node, which has no cluster and is not bootstrapping one, may
@@ -326,9 +299,9 @@ func (h *handler) admit(s *session, greet *wire.Item) bool {
 	}
 	delete(h.refused, hello.Node)
 	h.number++
-	s.number = h.number | wire.FlagBulkConnections
+	s.number = wire.WelcomeNumber(h.number)
 	s.node, s.instance, s.attempt = hello.Node, hello.Instance, greet.Number
-	s.directory = hello.Directory
+	s.directory, s.greet = hello.Directory, *greet
 	s.replyTo = kit.AddressFor(fmt.Sprintf("peer-%d", hello.Node), s.answer)
 	h.sessions[hello.Node] = s
 	return true

@@ -10,10 +10,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 )
 
-// FlagBulkConnections is the bit in the Number of a Welcome by which a node announces that it accepts bulk
-// connections. A dialler that does not know the flag takes it for a part of the session's number.
-const FlagBulkConnections = 1 << 62
-
 // MaxBulkConnections bounds the connections for appends from one node to another.
 const MaxBulkConnections = 64
 

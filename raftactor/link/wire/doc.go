@@ -5,30 +5,22 @@
 //
 // # Streams
 //
-// The service chronik.peer.v1.Peer has four kinds of streams. A node opens Control to each of its peers, and
-// CatchUp on a connection of its own. All Tunnel streams to a peer share one further connection. The two Bulk
-// streams share the connection of Control, and are opened only to a peer that accepts no bulk connections.
+// The service chronik.peer.v1.Peer has three kinds of streams. A node opens Control to each of its peers, and
+// CatchUp on a connection of its own. All Tunnel streams to a peer share one further connection.
 //
 //	stream       from the node that dials          from the node that is dialed
 //	Control      Greet, then Raft, Ping, Pong,     Welcome or Refuse, then Pong, Return
 //	             Call, Notice
-//	Bulk         Join, then Raft                   nothing
-//	Bulk, aside  Join, then Call                   Return
 //	CatchUp      Request                           Refuse or Chunk; Chunk; ...
 //	Tunnel       Request, then Chunk               Refuse or an empty Chunk, then Chunk
 //
-// In an accepted tunnel, an empty Chunk ends the bytes of its direction. Builds that do not know Tunnel
-// answer with the gRPC status Unimplemented.
-//
-// Calls and answers above 64 KiB go aside, over a second Bulk stream: gRPC sends the streams of a connection
-// in turns of 16 KiB, while everything on one stream waits for the end of a frame. The header "chronik-aside"
-// marks that stream. Builds that do not know it accept calls on any Bulk stream and answer on Control.
+// In an accepted tunnel, an empty Chunk ends the bytes of its direction.
 //
 // # Bulk connections
 //
-// Bit 62 in the number of a Welcome says that the node accepts bulk connections in place of Bulk streams.
-// They use the same port, and the same TLS or secret, but no gRPC: after BulkPreface, each frame follows its
-// length (4 bytes, big-endian).
+// Appends, and calls and answers above 64 KiB, have connections of their own, because everything on one
+// stream waits for the end of a frame. They use the same port, and the same TLS or secret, but no gRPC: after
+// BulkPreface, each frame follows its length (4 bytes, big-endian).
 //
 //	connection   from the node that dials          from the node that is dialed
 //	ForAppends   Request, then Raft, Ping          Refuse or Join, then Pong
@@ -70,22 +62,28 @@
 //
 // The commit indexes of all groups travel as a list in a Notice; see CommitService.
 //
+// The number of a Greet and that of a Welcome have these bits:
+//
+//	bits    Greet                                     Welcome
+//	62      the sender tracks WAL positions           set
+//	60-61   set                                       clear
+//	52-59   Release, or 0 up to release 0.5.0         the same
+//	20-51   the attempt, among those of the sender    the session
+//	0-19    the lowest bits of the dialled node's id  the session
+//
+// Any other node than the dialled one opens no session, and ends the stream after its response.
+//
 // A Mark item carries the durable WAL position of a data directory, with which peers detect a directory that
-// was rolled back. Builds that do not know Mark reject a frame that contains one. So a node that knows it
-// sets bit 62 of the number in its Greet, which older builds treat as part of the number. Only then is the
-// Welcome followed by a Mark, with the position that the listener last saw of the dialler. Only a dialler
-// that got this Mark sends Marks of its own directory.
+// was rolled back. After a Greet with bit 62, the Welcome is followed by a Mark with the position that the
+// listener last saw of the dialler. Only a dialler that got this Mark sends Marks of its own directory.
 //
-// If the dialler sets bit 61, a Refuse is followed by a Greet that identifies the refusing node: an empty
-// node has to learn that a cluster exists, even if the cluster does not know it. Bit 62 in that Greet asks
-// for the position that the dialler last saw of the refusing node. The dialler's next Greet is then followed
-// by a second Greet, which only names that directory, and by its Mark.
-//
-// Bit 60 says that the lowest 20 bits are those of the id of the dialled node. Any other node opens no
-// session, and ends the stream after its response.
+// A Refuse is followed by a Greet that identifies the refusing node: an empty node has to learn that a
+// cluster exists, even if the cluster does not know it. Bit 62 in that Greet asks for the position that the
+// dialler last saw of the refusing node. The dialler's next Greet is then followed by a second Greet, which
+// only names that directory, and by its Mark.
 //
 // A Greet that is followed by a Chunk is a discovery request. The response is a Chunk or a Refuse, and ends
-// the stream. Older builds end the stream with NoHello.
+// the stream.
 //
 // Between nodes with a secret (package secret) the first frame of each side on Control, and the Request of
 // CatchUp and Tunnel, end with a Sealed. Its key belongs to the connection, so a hello cannot be changed on

@@ -30,33 +30,37 @@ const (
 	Sealed
 )
 
-// FlagPositions is the bit in the Number of a Greet by which a node announces that it understands Mark items.
+// FlagPositions is the bit in the Number of a Greet by which a node announces that it tracks WAL positions.
 const FlagPositions = 1 << 62
 
-// FlagRefuserHello is the bit in the Number of a Greet by which a node announces that it understands a Refuse
-// followed by a hello.
-const FlagRefuserHello = 1 << 61
+// Release counts the releases, this program included. Nodes connect only if theirs differ by one at most.
+const Release = 6
 
-// flagTarget is the bit in the Number of a Greet which says that its lowest targetBits are those of the id of
-// the dialled node. A node that does not know the flag takes them for a part of the attempt's number.
+// The layout of the Number of a Greet and of a Welcome. Nothing here reads the bits of greetFlags and
+// welcomeFlags, but release 0.5.0 expects them.
 const (
-	flagTarget = 1 << 60
-	targetBits = 20
-	targetMask = 1<<targetBits - 1
+	greetFlags, welcomeFlags = 1<<61 | 1<<60, 1 << 62
+
+	releaseShift = 52
+	targetBits   = 20
+	targetMask   = 1<<targetBits - 1
 )
 
 // GreetNumber returns the Number of a Greet to the node target. It grows with attempt.
 func GreetNumber(attempt uint64, target int32) uint64 {
-	return flagTarget | attempt<<targetBits | uint64(target)&targetMask
+	return greetFlags | Release<<releaseShift | attempt<<targetBits | uint64(target)&targetMask
 }
+
+// WelcomeNumber returns the Number of a Welcome, which identifies a session.
+func WelcomeNumber(session uint64) uint64 { return welcomeFlags | Release<<releaseShift | session }
+
+// ReleaseOf returns the Release in the Number of a Greet or a Welcome. It is 0 up to release 0.5.0.
+func ReleaseOf(number uint64) int { return int(uint8(number >> releaseShift)) }
 
 // Misdirected reports whether the Number of a Greet shows that it is not meant for the node receiver.
 func Misdirected(number uint64, receiver int32) bool {
-	return number&flagTarget != 0 && number&targetMask != uint64(receiver)&targetMask
+	return number&targetMask != uint64(receiver)&targetMask
 }
-
-// NoHello is the error text with which a node ends a stream whose first frame it does not understand.
-const NoHello = "no hello came"
 
 // Unfold returns the items that encode a Greet. A Greet with a WAL position, which belongs to the directory
 // named in Text, takes three items. A Greet with a Body is a discovery request, and takes two.

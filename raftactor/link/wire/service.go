@@ -1,19 +1,16 @@
 package wire
 
 import (
-	"context"
 	"fmt"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/mem"
-	"google.golang.org/grpc/metadata"
 )
 
 // Names of the service and of its streams.
 const (
 	ServiceName   = "chronik.peer.v1.Peer"
 	ControlMethod = "/" + ServiceName + "/Control"
-	BulkMethod    = "/" + ServiceName + "/Bulk"
 	CatchUpMethod = "/" + ServiceName + "/CatchUp"
 	TunnelMethod  = "/" + ServiceName + "/Tunnel"
 )
@@ -25,27 +22,14 @@ const Window = 16 << 20
 // The stream descriptors for the dialling node.
 var (
 	ControlStream = grpc.StreamDesc{StreamName: "Control", ServerStreams: true, ClientStreams: true}
-	BulkStream    = grpc.StreamDesc{StreamName: "Bulk", ServerStreams: true, ClientStreams: true}
 	CatchUpStream = grpc.StreamDesc{StreamName: "CatchUp", ServerStreams: true, ClientStreams: true}
 	TunnelStream  = grpc.StreamDesc{StreamName: "Tunnel", ServerStreams: true, ClientStreams: true}
 )
-
-// aside is the header of the stream for large items.
-const aside = "chronik-aside"
-
-// Aside returns the context for a stream that carries large calls, and their answers back.
-func Aside(ctx context.Context) context.Context {
-	return metadata.AppendToOutgoingContext(ctx, aside, "1")
-}
-
-// IsAside reports whether a stream that is served was opened with the context of Aside.
-func IsAside(ctx context.Context) bool { return len(metadata.ValueFromIncomingContext(ctx, aside)) > 0 }
 
 // Server is what serves the streams. Each method runs on a goroutine of its own, and the stream ends when it
 // returns.
 type Server interface {
 	Control(stream grpc.ServerStream) error
-	Bulk(stream grpc.ServerStream) error
 	CatchUp(stream grpc.ServerStream) error
 	Tunnel(stream grpc.ServerStream) error
 }
@@ -61,7 +45,6 @@ func Service() *grpc.ServiceDesc {
 		HandlerType: (*Server)(nil),
 		Streams: []grpc.StreamDesc{
 			describe(ControlStream, Server.Control),
-			describe(BulkStream, Server.Bulk),
 			describe(CatchUpStream, Server.CatchUp),
 			describe(TunnelStream, Server.Tunnel),
 		},

@@ -46,19 +46,14 @@
 //
 //	go test ./tests/compat/upgrade -run 'Directories|Backups|States' -record NUMBER
 //
-// # Rolling upgrades
+// # Upgrades of running clusters
 //
-// TestNodeByNode replaces a release on the nodes of a cluster under load, and puts it back on some
-// nodes, after storage sort, while others still have it.
-// TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs
-// and groups through nodes of both versions, and TestNodeOfTheOlderVersionCanBeRemoved removes a node.
+// TestNodeByNode replaces the latest release on the nodes of a cluster under load, and puts it back.
+// TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs and groups through nodes of both
+// versions.
 //
-// Each of them has a subtest for every release from 0.2.0 on, whose nodes have no reconciler.
-// -skip /from_0.2.0 leaves out one of them, and the build of that release.
-//
-// TestFilesThatDisagreeDeleteNothing upgrades nodes of 0.3.0 that differ in retention and ACLs.
-//
-// BenchmarkProducersDuringBackups compares the latency of producers during backups with that of 0.3.0.
+// TestFullStop upgrades older clusters at once, after a single upgraded node has refused its peers.
+// TestFilesThatDisagreeDeleteNothing does that with nodes of 0.3.0 that differ in retention and ACLs.
 //
 // build.sh builds the server of a release from the git history, so these tests need git and a clone that has
 // the commits of ../released/releases.txt. The user's cache directory keeps the server; run the script alone

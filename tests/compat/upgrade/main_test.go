@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,22 +16,6 @@ import (
 var current string
 
 func TestMain(m *testing.M) { os.Exit(node.Main(&current, m.Run)) }
-
-// withoutReconciler is the last release that neither stores drains nor moves replicas by itself. The product has
-// code for clusters with such nodes, which no later release would exercise.
-const withoutReconciler = "0.2.0"
-
-// fromReleases runs a test for each release that rolling upgrades start from, in subtests such as from_0.2.0.
-func fromReleases(t *testing.T, test func(t *testing.T, release string)) {
-	t.Parallel()
-	all := releases(t)
-	for _, release := range all[slices.Index(all, withoutReconciler):] {
-		t.Run("from "+release, func(t *testing.T) {
-			t.Parallel()
-			test(t, release)
-		})
-	}
-}
 
 // releases returns the numbers in the table of releases, oldest first and without pre-releases.
 func releases(t *testing.T) (numbers []string) {

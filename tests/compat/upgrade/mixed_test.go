@@ -19,12 +19,11 @@ import (
 
 // TestNodesOfTwoVersionsChangeTheSameCluster asks each node for changes while some have the older version and some the
 // present one, and each is the controller for a while. All of them understand what the others have written.
-func TestNodesOfTwoVersionsChangeTheSameCluster(t *testing.T) { fromReleases(t, changeMixedCluster) }
-
-func changeMixedCluster(t *testing.T, release string) {
-	c := startReleased(t, release, "CHRONIK_ACCESS_ACLS=true", "CHRONIK_ACCESS_SUPER_USERS=User:ANONYMOUS",
+func TestNodesOfTwoVersionsChangeTheSameCluster(t *testing.T) {
+	t.Parallel()
+	c := startReleased(t, latestRelease(t), "CHRONIK_ACCESS_ACLS=true", "CHRONIK_ACCESS_SUPER_USERS=User:ANONYMOUS",
 		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=3")
-	c.Expect("set admin.require_login") // Release 0.2.0 does not know that setting.
+	c.Expect("set admin.require_login")
 	var names []string
 	for _, n := range c.Members() {
 		n.Stop()

@@ -33,8 +33,8 @@ const (
 
 const day = 24 * time.Hour
 
-// TestFilesThatDisagreeDeleteNothing upgrades a cluster with records of 30 days, which only the file of
-// node 2 keeps: node 1 names an hour, and node 3 has the default of a week. Only node 2 has ACLs, too.
+// TestFilesThatDisagreeDeleteNothing upgrades by a full stop a cluster with records of 30 days, which only the
+// file of node 2 keeps: node 1 names an hour, and node 3 has the default of a week. Only node 2 has ACLs, too.
 func TestFilesThatDisagreeDeleteNothing(t *testing.T) {
 	t.Parallel()
 	// The release would delete by its own file whatever it happens to lead, so its retention never runs.
@@ -48,10 +48,18 @@ func TestFilesThatDisagreeDeleteNothing(t *testing.T) {
 	c.StartAll()
 	fillOldRecords(t, c)
 
-	// Node 2 is the last, so the others have to learn its values from the release.
-	for _, n := range []*lab.Node{c.Node(1), c.Node(3), c.Node(2)} {
-		n.Env = append(n.Env, "CHRONIK_LOG_RETENTION_CHECK_INTERVAL=20ms")
-		upgrade(n)
+	for _, n := range c.Members() {
+		n.Stop()
+		n.Binary, n.Env = current, append(n.Env, "CHRONIK_LOG_RETENTION_CHECK_INTERVAL=20ms")
+	}
+	// Node 2 is the last, so the others must delete nothing until they have heard from it.
+	c.Node(1).Launch()
+	c.Node(3).Start()
+	c.Node(1).AwaitReady()
+	expectKept(c, c.Node(1), 0)
+	expectKept(c, c.Node(3), 2)
+	c.Node(2).Start()
+	for _, n := range c.Members() {
 		expectStrictest(c, n)
 	}
 	for _, n := range c.Members() {
@@ -117,16 +125,41 @@ func expectStrictest(c *lab.Cluster, n *lab.Node) {
 	}
 	until("names the disagreement", func(ctx context.Context) error { return checkDisagreement(ctx, c, n) })
 	until("enforces ACLs", func(ctx context.Context) error { return checkGuarded(ctx, n) })
-	until("leads while retention runs", func(ctx context.Context) error { return leadSweep(ctx, client, n) })
+	expectKept(c, n, 0, 1, 2)
+}
+
+// expectKept lets retention run on a node, and checks that some partitions still have all their records.
+func expectKept(c *lab.Cluster, n *lab.Node, partitions ...int32) {
+	client := oldRecordsClient(c, n)
+	defer client.Close()
+	c.Until(node.Deadline, fmt.Sprint("retention on node ", n.ID), func(ctx context.Context) error {
+		return leadSweep(ctx, client, n)
+	})
 	for _, name := range []string{replicatedTopic, soleTopic} {
-		until("keeps "+name, func(ctx context.Context) error {
-			starts, err := topics.Offsets(ctx, client, name, 3, topics.Earliest)
-			if err == nil && slices.Max(starts) > 0 {
-				return lab.Permanent(fmt.Errorf("got the start offsets %v, want no record deleted", starts))
-			}
-			return err
-		})
+		for _, partition := range partitions {
+			c.Until(node.Deadline, "the records of "+name, func(ctx context.Context) error {
+				start, err := startOf(ctx, client, name, partition)
+				if err == nil && start > 0 {
+					return lab.Permanent(fmt.Errorf("got the start offset %d of %s-%d, want 0", start, name, partition))
+				}
+				return err
+			})
+		}
 	}
+}
+
+// startOf returns the log start offset of one partition, whether or not the others have a leader.
+func startOf(ctx context.Context, client *kgo.Client, name string, partition int32) (int64, error) {
+	asked := kmsg.NewListOffsetsRequestTopicPartition()
+	asked.Partition, asked.Timestamp = partition, -2
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{asked}}}
+	response, err := request.RequestWith(ctx, client)
+	if err != nil {
+		return 0, err
+	}
+	answer := response.Topics[0].Partitions[0]
+	return answer.Offset, kerr.ErrorForCode(answer.ErrorCode)
 }
 
 // leadSweep fails unless the node leads its partitions throughout a retention sweep. One sweep visits all
@@ -174,8 +207,8 @@ func expireControl(ctx context.Context, client *kgo.Client, n *lab.Node) error {
 		return err
 	}
 	return lab.Poll(ctx, node.Deadline, func(ctx context.Context) error {
-		starts, err := topics.Offsets(ctx, client, controlTopic, 3, topics.Earliest)
-		if err == nil && starts[written.Partition] <= written.Offset {
+		start, err := startOf(ctx, client, controlTopic, written.Partition)
+		if err == nil && start <= written.Offset {
 			err = errors.New("retention has not deleted the control record")
 		}
 		return err

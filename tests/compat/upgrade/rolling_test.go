@@ -23,19 +23,18 @@ type step struct {
 	killed bool // The node gets no time for checkpoints.
 }
 
-// TestNodeByNode replaces the version of one node after the other while clients write, to topics with two and
-// three copies. Everything is served meanwhile, and a node can go back while another one has the old version.
-func TestNodeByNode(t *testing.T) { fromReleases(t, upgradeNodeByNode) }
-
-func upgradeNodeByNode(t *testing.T, release string) {
+// TestNodeByNode replaces the latest release on one node after the other while clients write, to topics with
+// two and three replicas. Everything is served meanwhile. Nodes can go back, also after all were upgraded.
+func TestNodeByNode(t *testing.T) {
+	t.Parallel()
 	for name, steps := range map[string][]step{
 		"forward": {{node: 1}, {node: 2}, {node: 3}},
 		"and back": {
-			{node: 3}, {node: 1}, {node: 3, older: true}, {node: 2}, {node: 1, older: true, killed: true},
-			{node: 1}, {node: 3},
+			{node: 3}, {node: 1}, {node: 3, older: true}, {node: 2}, {node: 3},
+			{node: 1, older: true, killed: true}, {node: 2, older: true}, {node: 3, older: true},
 		},
 	} {
-		t.Run(name, func(t *testing.T) { replaceNodes(t, release, steps) })
+		t.Run(name, func(t *testing.T) { replaceNodes(t, latestRelease(t), steps) })
 	}
 }
 
@@ -46,10 +45,7 @@ const (
 )
 
 // expectedWarnings are those of nodes whose peers are replaced, besides the warnings that lab always expects.
-var expectedWarnings = []string{
-	`^broker is not a member of the cluster yet$`,
-	`^peer says what this version does not understand$`, // An older node logs this about additions of a newer one.
-}
+var expectedWarnings = []string{`^broker is not a member of the cluster yet$`}
 
 func startReleased(t *testing.T, release string, env ...string) *lab.Cluster {
 	t.Helper()
@@ -72,25 +68,30 @@ func newReleased(t *testing.T, release string, env ...string) *lab.Cluster {
 	})
 }
 
-func replaceNodes(t *testing.T, release string, steps []step) {
-	t.Parallel()
-	c := startReleased(t, release)
-	names := []string{"three", "two"}
-	var loads []*load.Load
-	for i, name := range names {
+// loadedTopics have three and two replicas.
+var loadedTopics = []string{"three", "two"}
+
+// startLoads returns when producers write to all partitions of loadedTopics.
+func startLoads(t *testing.T, c *lab.Cluster) (loads []*load.Load) {
+	for i, name := range loadedTopics {
 		// One replica may be missing.
 		create(t, c, c.Client(c.Node(1)), name, partitions, int16(3-i), "min.insync.replicas", fmt.Sprint(2-i))
 		c.AwaitInSync(node.Deadline, name)
 		l, err := load.Start(load.Options{
 			Topic: name, Partitions: partitions, Seeds: c.Seeds(), Impatient: c.Impatient, Rate: 150, Bytes: 200,
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		t.Cleanup(l.Close)
 		loads = append(loads, l)
 	}
 	await(c, loads)
+	return loads
+}
+
+func replaceNodes(t *testing.T, release string, steps []step) {
+	t.Parallel()
+	c := startReleased(t, release)
+	loads := startLoads(t, c)
 	for _, s := range steps {
 		n := c.Node(s.node)
 		if s.killed {
@@ -100,23 +101,24 @@ func replaceNodes(t *testing.T, release string, steps []step) {
 		}
 		n.Binary = current
 		if s.older {
-			if output, err := n.Command("storage", "sort", "--json"); err != nil || !strings.Contains(output, `"sorted_bytes"`) {
-				t.Fatalf("sort node %d: %v\n%s", n.ID, err, output)
-			}
 			n.Binary = serverOf(t, release)
 		}
 		await(c, loads)
 		n.Start()
-		c.AwaitInSync(node.Deadline, names...)
+		c.AwaitInSync(node.Deadline, loadedTopics...)
 		await(c, loads)
 	}
+	verifyLoads(t, c, loads)
+}
 
+// verifyLoads ends the loads after the loss of a node, and reads all acknowledged records through each node.
+func verifyLoads(t *testing.T, c *lab.Cluster, loads []*load.Load) {
 	// Partitions with two replicas have their witnesses, and so survive the loss of a node.
 	c.Until(node.Deadline, "witnesses for two copies", func(context.Context) error { return witnesses(c) })
 	c.Node(2).Kill()
 	await(c, loads)
 	c.Node(2).Start()
-	c.AwaitInSync(node.Deadline, names...)
+	c.AwaitInSync(node.Deadline, loadedTopics...)
 	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
 	for _, l := range loads {

@@ -46,6 +46,9 @@ func TestRecordingsHoldTheirStates(t *testing.T) {
 	})
 }
 
+// withoutCut is the last release whose backups hold no commits.
+const withoutCut = "0.3.0"
+
 // expectFiles returns the files that match a pattern, and fails the test if they are too few.
 func expectFiles(t *testing.T, least int, pattern ...string) []string {
 	t.Helper()

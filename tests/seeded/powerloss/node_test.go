@@ -146,8 +146,8 @@ func (r *root) build(c *kit.Context, shards *shard.Set) {
 		NodeID: nodeID, Table: l.table, Metadata: l.metadata, RetentionInterval: time.Minute, Log: zerolog.Nop(),
 		ProducerExpiration: func() time.Duration { return math.MaxInt64 }, // the timestamps of the batches are their numbers
 		Raft:               raft, Shards: shards, Deleted: func(wal.GroupID) bool { return true },
-		Partitions: options, SpreadAtOnce: true,
-		Configure: func(*image.Image, *image.Topic) *partition.Config { return l.config },
+		Partitions: options,
+		Configure:  func(*image.Image, *image.Topic) *partition.Config { return l.config },
 	}))
 	l.metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }

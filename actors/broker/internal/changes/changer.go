@@ -97,7 +97,7 @@ func (c *Changer) setAutomaticMoves(ctx context.Context, m admin.AutomaticMoves)
 		return fmt.Errorf("%w; before it gets further disks, set reconciler.automatic_moves", errStandalone)
 	}
 	switch plan, err := c.describe(ctx, false); {
-	case errors.Is(err, reconciler.ErrOldController), plan.Automatic == reconciler.MovesUndecided:
+	case plan.Automatic == reconciler.MovesUndecided:
 	case err != nil:
 		return err
 	case plan.Configured && *m.On != (plan.Automatic == reconciler.MovesOn):
@@ -131,7 +131,7 @@ func (c *Changer) describe(ctx context.Context, preview bool) (admin.Plan, error
 	described, err := kit.Ask[reconciler.Described](ctx, c.system, c.reconciler, func(replyTo kit.Address) any {
 		return reconciler.Describe{Preview: preview, ReplyTo: replyTo}
 	})
-	if err = errors.Join(err, described.Err); err != nil && !errors.Is(err, reconciler.ErrOldController) {
+	if err = errors.Join(err, described.Err); err != nil {
 		err = fmt.Errorf("%w; %w", err, admin.ErrUnavailable)
 	}
 	return described.Report, err

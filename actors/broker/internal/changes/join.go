@@ -111,8 +111,6 @@ func (d *Discoverer) join(ctx context.Context, address string, body []byte) (dis
 	response, err := d.decode(d.Peers.Discover(ctx, address, body))
 	var adminURL string
 	switch {
-	case errors.Is(err, link.ErrNoDiscovery):
-		return response, fmt.Errorf("%w: upgrade it, name an upgraded node, or use add-node and [[peers]]", err)
 	case errors.As(err, new(link.RemoteError)), errors.As(err, new(*datadir.RefusedError)),
 		errors.Is(err, errNewerDirectory):
 		return response, err

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
@@ -78,10 +77,6 @@ func (c *Changer) remove(ctx context.Context, m admin.RemoveNode) error {
 
 // drainOutcome returns nil if a draining broker has left, and otherwise an error that says what remains.
 func (c *Changer) drainOutcome(ctx context.Context, id int32) error {
-	underWay := admin.ErrUnderWay
-	if c.current.Image().Reads(image.PlacementFormat) {
-		underWay = admin.ErrStored
-	}
 	node := c.report.NodeProgress(c.current.Image(), id)
 	if node.Replicas+node.Witnesses == 0 {
 		c.awaitUnregistration(ctx, id)
@@ -100,7 +95,7 @@ func (c *Changer) drainOutcome(ctx context.Context, id int32) error {
 		text += ", which does not answer"
 	}
 	parts := slices.Concat([]string{text}, node.Recoveries, node.Obstacles)
-	return fmt.Errorf("%w: %s", underWay, strings.Join(parts, "; "))
+	return fmt.Errorf("%w: %s", admin.ErrStored, strings.Join(parts, "; "))
 }
 
 func (c *Changer) awaitUnregistration(ctx context.Context, id int32) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/raftactor/health"
 )
@@ -57,7 +56,7 @@ func (r *Reporter) awaitTurn(ctx context.Context, asked admin.StopQuery) error {
 	r.ShareSoon()
 	for {
 		news := turn.nextNews()
-		err := r.checkStop(own.rivals(r.Node, r.stopPeers(), asked))
+		err := r.checkStop(own.rivals(r.Node, r.stopPeers()))
 		if err == nil {
 			if !turn.hold(own.Ticket, asked) {
 				return errors.New("its turn to stop has passed")
@@ -97,12 +96,9 @@ func (r *Reporter) stopPeers() map[int32]stopPeer {
 		}
 	}
 	for _, contact := range r.linked() {
-		if broker := i.Broker(contact.Node); broker != nil {
-			last, heard := r.exchange.noticeOf(contact)
-			peers[contact.Node] = stopPeer{
-				reported: last.Stop, leaving: r.Peers.Leaving(contact.Node),
-				older: last.Stop == nil && (heard || !broker.Reads(image.PolicyFormat)),
-			}
+		if i.Broker(contact.Node) != nil {
+			last, _ := r.exchange.noticeOf(contact)
+			peers[contact.Node] = stopPeer{reported: last.Stop, leaving: r.Peers.Leaving(contact.Node)}
 		}
 	}
 	return peers

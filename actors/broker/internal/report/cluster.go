@@ -176,7 +176,7 @@ func (r *Reporter) addPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.N
 	s.RackRisks = placement.RackRisks(i)
 	s.UnknownLeaderRacks = placement.UnknownLeaderRacks(i, kafkaconfig.LayersOf(i, r.Node, r.Static, nil))
 	switch {
-	case !r.Reconciles() || !i.Reads(image.PlacementFormat):
+	case !r.Reconciles() || !i.AllRegistered():
 	case plan.Configured:
 		s.AutomaticMoves = plan.Automatic
 	default:

@@ -97,12 +97,11 @@ func (r *Reporter) acceptingPeers() (copies []int32, isConfirmed bool) {
 	for _, peer := range r.Peers.Contacts() {
 		hello, isUp := r.Peers.Hello(peer.Node)
 		told, isHeard := r.exchange.noticeOf(peer)
-		sendsNotices := r.Current.Image().Broker(peer.Node).Reads(image.PolicyFormat)
 		switch {
 		case !isUp || !peer.Up || !r.copy.knows(hello.Directory):
 		case told.IsCopy:
 			copies = append(copies, peer.Node)
-		case isHeard || !sendsNotices:
+		case isHeard:
 			isConfirmed = true
 		}
 	}

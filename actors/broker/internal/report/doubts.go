@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -26,18 +25,10 @@ func (r *Reporter) doubtAlarms() (alarms []admin.Alarm) {
 		alarm, format := admin.AlarmOf(events.ReplicasDiffer, r.Node),
 			"node %d and another replica have different records among the offsets %d to %d of %s-%d"
 		if alarm.Advice = differenceAdvice; d.IsGivenUp {
-			alarm.Advice = adviceOnGivenUp(r.Current.Image(), d)
+			alarm.Advice = givenUpAdvice
 			format = "node %d has given up the offsets %d to %d of %s-%d, and asks the other replicas for them"
 		}
 		alarms = append(alarms, alarm.For(fmt.Sprintf(format, r.Node, d.Base, d.Next-1, d.Topic, d.Partition))...)
 	}
 	return alarms
-}
-
-func adviceOnGivenUp(i *image.Image, d *partitionlog.Doubt) string {
-	if nodes := nodesToUpgrade(i, d); len(nodes) > 0 {
-		return fmt.Sprintf("upgrade or remove the nodes %v, whose version cannot mark a mirrored partition as "+
-			"incomplete: lost offsets are not served until then; also %s", nodes, givenUpAdvice)
-	}
-	return givenUpAdvice
 }

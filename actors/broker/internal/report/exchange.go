@@ -3,7 +3,6 @@ package report
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -28,7 +27,7 @@ const (
 type notice struct {
 	admin.Findings
 	Instance uint64      `json:"instance"` // of the sender's process
-	Stop     *stopNotice `json:"stop"`     // nil from version 0.4.0
+	Stop     *stopNotice `json:"stop"`
 
 	MaxReplicas int  `json:"max_replicas,omitempty"` // see Reporter.maxReplicas
 	IsCopy      bool `json:"is_copy,omitempty"`      // see Reporter.isCopy
@@ -152,7 +151,6 @@ func (r *Reporter) ownFindings() admin.Findings {
 	status.SetReady(r.Ready())
 	r.countReplicas(&status)
 	findings := status.Findings()
-	findings.Downgrade = r.ownDowngradeLimit()
 	findings.Scrub = scrubStatus(r.Shards.ScrubStatus())
 	if !status.MissesNews() && slices.ContainsFunc(status.Health, admin.MissesNews) {
 		findings.List = r.diagnosed().Alarms
@@ -238,13 +236,8 @@ func (r *Reporter) addPeerFindings(status *admin.Status, i *image.Image) {
 		return
 	}
 	for _, peer := range r.linked() {
-		switch broker := i.Broker(peer.Node); {
-		case broker == nil:
-		case broker.Reads(image.PolicyFormat):
+		if i.Broker(peer.Node) != nil {
 			status.Peers = append(status.Peers, r.exchange.findingsOf(peer))
-		default:
-			status.Warnings = append(status.Warnings, fmt.Sprintf(
-				"node %d does not share its own problems until it is upgraded; run cluster status there too", peer.Node))
 		}
 	}
 }

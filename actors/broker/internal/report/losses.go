@@ -41,26 +41,18 @@ func (r *Reporter) ReportLoss(metadataActor kit.Address, text string) (isStored 
 
 // ReportLostRecords reports a loss in a topic once in each process, and returns whether the metadata has
 // stored the report. Before that, a mirrored partition is marked as incomplete, and the schema registry gets
-// a gap in its ids. In a cluster with a version that can store no report, only this node shows it.
-// While the mark waits for nodesToUpgrade, the loss is reported, but the result is false.
+// a gap in its ids.
 func (r *Reporter) ReportLostRecords(metadataActor kit.Address, lost *partitionlog.Doubt, text string) bool {
 	i, cause := r.Current.Image(), fmt.Sprintf("salvage:%08x", crc32.ChecksumIEEE([]byte(text)))
-	if len(nodesToUpgrade(i, lost)) > 0 {
-		r.losses.add(text)
-		return false
-	}
 	if topic := i.TopicByID(lost.TopicID); lacksMark(topic, lost) {
 		state := *topic.Copy
 		state.LostBelow = map[int32]protocol.Offset{}
 		maps.Copy(state.LostBelow, topic.Copy.LostBelow)
 		state.LostBelow[lost.Partition] = lost.Next
-		if i.Reads(image.SalvageFormat) {
-			metadataActor.Tell(metadata.Submit{Request: controller.SetCopy(topic.Name, state), Timeout: roundEvery})
-		}
+		metadataActor.Tell(metadata.Submit{Request: controller.SetCopy(topic.Name, state), Timeout: roundEvery})
 		return false
 	}
-	canStore := i.Reads(image.PolicyFormat)
-	if lost.Topic == image.SchemasTopic && canStore &&
+	if lost.Topic == image.SchemasTopic &&
 		!idgaps.Parse(i.DefaultConfigs()[kafkaconfig.RegistryIDGaps]).Knows(cause) {
 		gap := controller.AlterConfig{AllBrokers: true, Changes: []controller.Change{
 			{Name: kafkaconfig.RegistryIDGaps, Operation: controller.Append, Value: idgaps.Due(cause, idgaps.Size)},
@@ -69,23 +61,12 @@ func (r *Reporter) ReportLostRecords(metadataActor kit.Address, lost *partitionl
 		return false
 	}
 	r.losses.add(text)
-	return !canStore || !slices.Contains(r.losses.unstored(), text)
+	return !slices.Contains(r.losses.unstored(), text)
 }
 
 // lacksMark reports whether a topic, which may be nil, is a copy that does not know of a loss yet.
 func lacksMark(topic *image.Topic, lost *partitionlog.Doubt) bool {
 	return topic != nil && topic.Copy.Follows() && topic.Copy.LostBelow[lost.Partition] < lost.Next
-}
-
-// nodesToUpgrade returns the nodes that would drop the mark of a loss. The range is not served meanwhile,
-// since nothing else would keep the copy from being promoted as complete.
-func nodesToUpgrade(i *image.Image, lost *partitionlog.Doubt) (nodes []int32) {
-	for _, broker := range i.Brokers() {
-		if !broker.Reads(image.SalvageFormat) && lacksMark(i.TopicByID(lost.TopicID), lost) {
-			nodes = append(nodes, broker.ID)
-		}
-	}
-	return nodes
 }
 
 // ReportSkip implements group.ReportSkip for the metadata.
@@ -114,9 +95,6 @@ func (p *pendingLosses) unstored() []string {
 
 // store submits the pending reports. The next round repeats those that fail.
 func (p *pendingLosses) store(i *image.Image, actor kit.Address) {
-	if !i.Reads(image.PolicyFormat) {
-		return
-	}
 	stored, _ := image.Losses(i)
 	for _, text := range p.unstored() {
 		if slices.ContainsFunc(stored, func(loss image.Loss) bool { return loss.Text == text }) {

@@ -169,7 +169,7 @@ func (r *Reporter) statusWithoutTraffic() admin.Status {
 		Brokers: len(i.Brokers()), Controller: r.Controller(),
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
 		Backup: r.backupStatus(i), Health: r.Health.View().Nodes,
-		Disk: r.capacity(), Disks: r.disks(), PinnedReplicas: r.pinnedReplicas(), Downgrade: r.downgradeLimit(),
+		Disk: r.capacity(), Disks: r.disks(), PinnedReplicas: r.pinnedReplicas(),
 	}
 	if r.Registry != nil {
 		status.Registry = r.Registry(r.Node)

@@ -40,7 +40,7 @@ type stopClaim struct {
 	Held     bool  `json:"held,omitempty"`     // The node has been released.
 	Together bool  `json:"together,omitempty"` // The caller agrees to a stop of the whole cluster.
 
-	age, left time.Duration // known only to its node
+	left time.Duration // known only to its node
 }
 
 // stopNotice is the part of a notice by which nodes take turns.
@@ -53,7 +53,6 @@ type stopNotice struct {
 // stopPeer is what this node knows of another member.
 type stopPeer struct {
 	reported *stopNotice // nil if its process has reported nothing lately
-	older    bool        // Its version takes no turns.
 	leaving  bool        // Its controlled shutdown has begun.
 	failed   bool        // It has been unreachable for so long that it is replaced.
 }
@@ -70,19 +69,14 @@ func released(peers map[int32]stopPeer) rivals {
 }
 
 // rivals returns the peers that come before the claim of the node self, or may do so.
-func (c stopClaim) rivals(self int32, peers map[int32]stopPeer, asked admin.StopQuery) rivals {
+func (c stopClaim) rivals(self int32, peers map[int32]stopPeer) rivals {
 	if c.endsCluster(peers) {
 		return nil
 	}
-	// An older node is released as soon as the cluster is whole, and tells nobody. So it gets the first turn,
-	// which is shortened for a caller that would otherwise never pass.
-	olderTurn := min(turnTime+asked.Delay, asked.Wait/2).Truncate(roundEvery)
 	found := released(peers)
 	for id, peer := range peers {
 		switch reported := peer.reported; {
-		case found[id] != "", peer.older && c.age >= olderTurn:
-		case peer.older:
-			found[id] = "runs an older version, and gets time to stop first"
+		case found[id] != "":
 		case reported == nil || reported.Confirmed[self] != c.Ticket:
 			found[id] = "has not confirmed that it keeps running"
 		case reported.NotServing:
@@ -174,7 +168,7 @@ func (t *stopTurn) advance(rounds int) *stopNotice {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	passed := time.Duration(rounds) * roundEvery
-	if t.own.age, t.own.left = t.own.age+passed, t.own.left-passed; t.own.left < 0 {
+	if t.own.left -= passed; t.own.left < 0 {
 		t.own, t.ahead = stopClaim{}, nil
 	}
 	for id := range t.ahead {

@@ -27,7 +27,7 @@ func TestOneNodeHasTheTurnAlthoughNoticesAreLostOrLateAndClocksDiffer(t *testing
 				turn.advance(40)
 			case step < 10:
 				own := turn.claim(time.UnixMilli(random.Int64N(3)), asked)
-				if len(own.rivals(id, known[id], asked)) == 0 && turn.hold(own.Ticket, asked) {
+				if len(own.rivals(id, known[id])) == 0 && turn.hold(own.Ticket, asked) {
 					releases++
 				}
 			default:
@@ -43,21 +43,6 @@ func TestOneNodeHasTheTurnAlthoughNoticesAreLostOrLateAndClocksDiffer(t *testing
 	}
 	if releases < 100 {
 		t.Errorf("only %d nodes were released", releases)
-	}
-}
-
-func TestAnOlderNodeGetsTheFirstTurn(t *testing.T) {
-	for asked, want := range map[admin.StopQuery]int{
-		{Wait: time.Hour, Delay: 5 * time.Second}: 35, {Wait: 10 * time.Second}: 5, {Wait: time.Second}: 0,
-	} {
-		turn, rounds := new(stopTurn), 0
-		for rounds < 100 && len(turn.claim(time.Time{}, asked).rivals(1, map[int32]stopPeer{2: {older: true}}, asked)) > 0 {
-			turn.advance(1)
-			rounds++
-		}
-		if rounds != want {
-			t.Errorf("%+v: passes after %d rounds, want %d", asked, rounds, want)
-		}
 	}
 }
 

@@ -2,7 +2,6 @@ package acl
 
 import (
 	"fmt"
-	"net/netip"
 	"strings"
 )
 
@@ -35,14 +34,6 @@ func checkPrincipal(principal string) error {
 		return invalid("The principal %.100q begins neither with User: nor with Group:", principal)
 	}
 	return nil
-}
-
-// NeedsParsing reports whether an ACL has an effect that it lacks on a broker which compares principals and
-// hosts as text: it names a group, a range, or an address in another spelling than Go's.
-func (b Binding) NeedsParsing() bool {
-	address, err := netip.ParseAddr(b.Host)
-	plainHost := b.Host == wildcard || err == nil && address.Unmap().String() == b.Host
-	return (!plainHost || strings.HasPrefix(b.Principal, GroupPrefix)) && b.CheckUsable() == nil
 }
 
 // String describes an ACL in one line of bounded length.

@@ -69,8 +69,7 @@ func Supported() Ranges {
 }
 
 // Format is a feature that brokers report to each other but not to clients: the newest format of metadata
-// commands, snapshots and forwarded requests that they can read. A broker that does not report it reads
-// format 1.
+// commands, snapshots and forwarded requests that they can read.
 //
 //	format  adds
 //	1       what every version reads
@@ -91,6 +90,9 @@ const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
 const formatRead = 12
+
+// OldestFormat is the newest format that the previous release reads. Every member of a cluster has to read it.
+const OldestFormat = 12
 
 // Registered returns the features with which a broker registers: those that it supports, and its Format. The
 // map belongs to the caller.

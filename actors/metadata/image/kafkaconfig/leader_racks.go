@@ -11,8 +11,7 @@ const LeaderRacks = "leader.racks"
 // default.
 //
 // All brokers have to agree, so the configs of single brokers are ignored, and so is this broker's file once
-// the cluster has a policy. The controller cannot refuse a line in a file as it refuses a dynamic config, so
-// a value from the files applies only while all brokers read image.SalvageFormat.
+// the cluster has a policy.
 func LeaderRacksOf(l Layers, topic *image.Topic) []string {
 	l.Topic, l.Broker = nil, nil
 	if topic != nil {
@@ -21,9 +20,5 @@ func LeaderRacksOf(l Layers, topic *image.Topic) []string {
 	if l.policy != nil {
 		l.Static = nil
 	}
-	entry := l.ResolveTopic(Topic.Lookup(LeaderRacks))
-	if entry.Source == SourceStatic && l.image != nil && !l.image.Reads(image.SalvageFormat) {
-		return nil
-	}
-	return Elements(entry.Value)
+	return Elements(l.ResolveTopic(Topic.Lookup(LeaderRacks)).Value)
 }

@@ -112,7 +112,7 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 		Tiered: kafkaconfig.IsTiered(topic.Configs), Inherited: manifest.Configs{},
 	}
 	kept.Covered, kept.CoveredAsTail = n.covers(i, topic), n.coversAsTail(i, topic)
-	kept.SegmentsKept = kept.Tiered && kept.Covered && i.Reads(image.SalvageFormat)
+	kept.SegmentsKept = kept.Tiered && kept.Covered
 	kept.FirstTerm = topic.FirstTerm()
 	delete(kept.Configs, kafkaconfig.RemoteRestored)
 	delete(kept.Configs, image.CopyConfig) // A restored topic is an ordinary one.

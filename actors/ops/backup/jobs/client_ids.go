@@ -1,21 +1,15 @@
 package jobs
 
 import (
-	"context"
-	"fmt"
 	"math"
 
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// This file keeps a restore from reusing the producer ids and leader epochs that running clients remember.
+// This file keeps a restore from reusing the leader epochs that running clients remember.
 
 const (
-	// producerMargin is how many producer ids the old cluster may have given out after its backup.
-	producerMargin = 1 << 30
-
 	// A backup does not know the epochs of later topics, nor those of a cluster that was restored from it
 	// before. So the restore of a cluster assumes that they have reached assumedEpoch, which is some forty
 	// copies of a copy, and epochsPerOwner more for each owner that the bucket has had.
@@ -23,29 +17,8 @@ const (
 	epochsPerOwner = 1 << 24
 )
 
-// skipProducerIDs moves the serial number of producer ids beyond that of the old cluster, for nodes of an
-// older version, which give out the number itself.
-func (r *restore) skipProducerIDs(ctx context.Context) error {
-	for !r.Env.Image().Reads(image.PolicyFormat) {
-		lack := min(r.backup.NextProducerID, math.MaxInt64/2) + producerMargin - r.Env.Image().NextProducerID()
-		if lack <= 0 {
-			break
-		}
-		skip := controller.AllocateProducerIDs{Broker: r.Env.NodeID, Count: int32(min(lack, math.MaxInt32))}
-		if err := r.submitWithRetry(ctx, skip); err != nil {
-			return fmt.Errorf("skip the producer ids of the old cluster: %w", err)
-		}
-	}
-	return nil
-}
-
 // noteOldEpochs names the topics whose consumers may not learn from the leader epochs that records are gone.
 func (r *restore) noteOldEpochs() {
-	if !r.Env.Image().Reads(image.PolicyFormat) {
-		r.note("A node runs an older version, so the leader epochs of the restored topics start over: restart " +
-			"their consumers, which may otherwise skip or repeat records.")
-		return
-	}
 	var copies []string // A partition knows only its last fork offset.
 	for _, topic := range r.report.Topics {
 		wasCopy := topic.was != nil && topic.was.FirstTerm > image.MinBaseTerm
@@ -73,7 +46,7 @@ func (r *restore) ownersSince(topic *Topic) uint64 {
 // copyConfigs returns the configs that create a topic with leader epochs above those of its original. A topic
 // that gets another name has no running consumers.
 func (r *restore) copyConfigs(topic *Topic) map[string]*string {
-	if r.renames() || !r.Env.Image().Reads(image.PolicyFormat) {
+	if r.renames() {
 		return map[string]*string{}
 	}
 	var original kafkaconfig.Original

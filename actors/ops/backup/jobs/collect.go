@@ -48,10 +48,8 @@ func (s *saver) collectOnce(
 	if err != nil {
 		return nil, err
 	}
-	if takesCuts(i) {
-		s.limitCompaction(ctx, i, compactionLease)
-		defer s.limitCompaction(ctx, i, 0)
-	}
+	s.limitCompaction(ctx, i, compactionLease)
+	defer s.limitCompaction(ctx, i, 0)
 	m, c, err := s.collectMetadata(ctx, i, before, progress)
 	if err != nil {
 		return nil, err
@@ -94,15 +92,12 @@ func (s *saver) collectMetadata(ctx context.Context, i *image.Image, before *man
 	if err != nil {
 		return nil, nil, err
 	}
-	c, failure := &cut{Node: s.Node, image: i}, error(nil)
-	if takesCuts(i) {
-		progress("taking the cut", 0, 0)
-		c, failure = s.takeCut(ctx)
-	}
+	progress("taking the cut", 0, 0)
+	c, failure := s.takeCut(ctx)
 	m := settingsOf(c.image)
 	s.now = s.Env.Now().UTC()
 	m.Time, m.Settings, m.Groups, m.Unlisted = s.now, s.savedPolicy(c.image), groups, unlisted
-	if m.Cut = takesCuts(i) && failure == nil; m.Cut {
+	if m.Cut = failure == nil; m.Cut {
 		failure = c.addCommits(ctx, m, since)
 	}
 	if failure != nil {
@@ -165,7 +160,7 @@ func (s *saver) saveRecords(ctx context.Context, m *manifest.Manifest, extents [
 	var described, saved []*extent
 	for _, e := range extents {
 		topic := topics[e.partition().Topic]
-		if e.err == nil && (topic.Covered || topic.Tiered && s.Env.Image().Reads(image.RecordBackupFormat)) {
+		if e.err == nil && (topic.Covered || topic.Tiered) {
 			described = append(described, e)
 		}
 		if topic.Covered {

@@ -13,16 +13,13 @@ import (
 // keeping its segments (kept_segments.go) and adding the rest. Such a topic is covered by default, since
 // otherwise it would come back without its part of the latest transactions.
 func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
-	if !i.Reads(image.RecordBackupFormat) {
-		return false
-	}
 	if included, set := kafkaconfig.BackupChoice(topic.Configs); set {
 		return included
 	}
 	if n.Topics() != "compacted" {
 		return n.Topics() == "all"
 	}
-	return n.isCompacted(i, topic) || takesCuts(i) && kafkaconfig.Uploads(topic.Configs)
+	return n.isCompacted(i, topic) || kafkaconfig.Uploads(topic.Configs)
 }
 
 // coversAsTail reports whether a topic is covered only because it is tiered.

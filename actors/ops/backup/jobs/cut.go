@@ -43,9 +43,6 @@ const (
 	compactionLease = 5 * time.Minute
 )
 
-// takesCuts reports whether all nodes run a version that can take part in a cut.
-func takesCuts(i *image.Image) bool { return i.Reads(image.PolicyFormat) }
-
 // cut is one attempt at a cut.
 type cut struct {
 	*Node

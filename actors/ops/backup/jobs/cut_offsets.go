@@ -25,7 +25,7 @@ var errDuringCut = errors.New("while the cut was taken")
 // fetched. The result is nil if there is no such topic yet.
 func (n *Node) sampleOffsets(ctx context.Context, i *image.Image) (map[int32]manifest.Cut, error) {
 	topic := i.Topic(image.OffsetsTopic)
-	if topic == nil || !takesCuts(i) {
+	if topic == nil {
 		return nil, nil
 	}
 	ends, extents := map[int32]manifest.Cut{}, extentsOf([]*image.Topic{topic})

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
@@ -105,9 +104,7 @@ func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
 	if err := r.decideNewer(ctx, all); err != nil {
 		return err
 	}
-	if err := r.limitAdoption(replaced); err != nil {
-		return err
-	}
+	limitAdoption(replaced)
 	if err := r.noteLastKept(ctx, all); err != nil {
 		return err
 	}
@@ -133,9 +130,6 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 	backup := baselineOf(v.topic.source.owner, v.was)
 	if r.copiesNewer() && v.topic.cuts != nil && backup.Owner == 0 { // Later clusters reuse their offsets.
 		backup.Owner, backup.Group, backup.Saved = v.topic.source.owner, math.MaxUint32, math.MaxInt64
-	}
-	if r.takesOver && !r.Env.Image().Reads(image.SalvageFormat) { // A leader of 0.4.0 adopts other segments.
-		backup.Last = partitionlog.RemoteID{}
 	}
 	v.found, err = archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, v.origin(), backup)
 	// Segments that this cluster has uploaded since it took over the bucket are not part of the restore.

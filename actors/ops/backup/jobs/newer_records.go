@@ -99,9 +99,6 @@ func (r *restore) decideTopic(topic *Topic, newer newerRecords, takesAll bool) e
 	if !topic.atCut {
 		return nil
 	}
-	if !takesCuts(r.Env.Image()) {
-		return errors.New("upgrade all nodes before restoring tiered topics from this backup")
-	}
 	object := topic.configs[kafkaconfig.RemoteRestored]
 	topic.configs[kafkaconfig.RemoteRestored] = object + atCutSuffix
 	topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: object, topic: topic.ID}.String()

@@ -9,7 +9,6 @@ import (
 	"path"
 	"slices"
 
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
@@ -31,9 +30,6 @@ func (r *restore) plan(ctx context.Context) error {
 	}
 	p := r.newPlanner(i)
 	if _, err := r.choose(ctx, wanted, p); err != nil {
-		return err
-	}
-	if err := checkAccessFormat(p.backup, i); err != nil {
 		return err
 	}
 	if err := r.planPolicy(ctx, p); err != nil {
@@ -87,27 +83,18 @@ func (r *restore) planTopics(ctx context.Context, p *planner) (err error) {
 	return nil
 }
 
-func checkFormat(i *image.Image) error {
-	if !i.Reads(image.RecordBackupFormat) {
-		return errors.New("a restore needs all nodes of the cluster to have started, with this version or a " +
-			"newer one; chronik-server cluster status shows them")
-	}
-	return nil
-}
-
-// checkAccessFormat refuses a backup with roles or ACLs that a node of the cluster is too old for.
-func checkAccessFormat(m *manifest.Manifest, i *image.Image) error {
-	for _, one := range accessChanges(m, i) {
-		if err := controller.CheckFormat(i, one.request); err != nil {
-			return fmt.Errorf("upgrade all nodes before restoring the %s of this backup: %w", one.what, err)
-		}
+// checkRegistered refuses a cluster that is still forming, whose topics would get too few replicas.
+func checkRegistered(i *image.Image) error {
+	if !i.AllRegistered() {
+		return errors.New("a restore needs all nodes of the cluster to have started; chronik-server cluster " +
+			"status shows them")
 	}
 	return nil
 }
 
 // checkCluster refuses a cluster that is not ready for a restore.
 func (r *restore) checkCluster(i *image.Image) error {
-	if err := checkFormat(i); err != nil {
+	if err := checkRegistered(i); err != nil {
 		return err
 	}
 	if own := userTopics(i); len(own) > 0 && r.ownership.Cluster != i.ClusterID() {

@@ -3,7 +3,6 @@ package jobs
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -85,20 +84,16 @@ func (r *restore) leaveOutReplacements(all []*inventory) (topics []*Topic) {
 }
 
 // limitAdoption keeps the partitions of some topics from adopting what leaveOutReplacements has dropped.
-func (r *restore) limitAdoption(topics []*Topic) error {
+func limitAdoption(topics []*Topic) {
 	for _, topic := range topics {
 		if !topic.adopts() {
 			continue
-		}
-		if !r.Env.Image().Reads(image.SalvageFormat) {
-			return fmt.Errorf("upgrade all nodes before restoring topic %s from this backup", topic.Name)
 		}
 		object, _, atCut := splitRestored(topic.configs[kafkaconfig.RemoteRestored])
 		if topic.configs[kafkaconfig.RemoteRestored] = object + replacedSuffix; atCut {
 			topic.configs[kafkaconfig.RemoteRestored] += atCutSuffix
 		}
 	}
-	return nil
 }
 
 // isNewerThan reports whether a segment lies within the uploads of a backup, and cannot be a part of them.

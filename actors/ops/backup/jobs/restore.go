@@ -131,7 +131,7 @@ func (r *restore) run(ctx context.Context) error {
 			return err
 		}
 	}
-	return inOrder(ctx, r.recordChoice, r.skipProducerIDs, r.skipSchemaIDs,
+	return inOrder(ctx, r.recordChoice, r.skipSchemaIDs,
 		r.restoreAccess, r.restorePolicy, r.createTopics,
 		r.restoreConfigs, r.loadRecords, r.openTopics, r.awaitPartitions, r.commitConsumerGroups,
 		r.commitShareGroups, r.settle)

@@ -24,7 +24,7 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkFormat(i); err != nil {
+	if err := checkRegistered(i); err != nil {
 		return nil, err
 	}
 	if r.ownership.Cluster == i.ClusterID() && !r.ownership.Settled {

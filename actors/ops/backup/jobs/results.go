@@ -38,7 +38,7 @@ type Summary struct {
 	Unsaved []string `json:"unsaved,omitempty"`
 	// Cut says that each transaction is whole or absent, and that the offsets of groups match.
 	Cut bool `json:"consistent"`
-	// Inconsistent says why the cut has failed. It is empty if an older version has prevented the attempt.
+	// Inconsistent says why the cut has failed.
 	Inconsistent string `json:"inconsistent,omitempty"`
 	// Unstable are the partitions with a transaction that was open, which the backup lacks. Without a cut, it
 	// lacks all later records there too.

@@ -35,10 +35,7 @@ func (r *restore) skipSchemaIDs(ctx context.Context) (err error) {
 	skip := controller.AlterConfig{AllBrokers: true, Changes: []controller.Change{
 		{Name: kafkaconfig.RegistryIDGaps, Operation: controller.Append, Value: strings.Join(entries, ",")},
 	}}
-	// Only the controller of an older version refuses the config.
-	return r.apply(ctx, "skipping schema ids", []change{{
-		what: "the gap before new schema ids, so lost ids can be given out again", request: skip, optional: true,
-	}})
+	return r.apply(ctx, "skipping schema ids", []change{{what: "the gap before new schema ids", request: skip}})
 }
 
 // inheritedGaps starts from the newest backup, whichever is restored. It leaves room for each cluster that

@@ -18,7 +18,7 @@ import (
 func (n *Node) SaveSchemas(ctx context.Context) error {
 	i := n.Env.Image()
 	topic := i.Topic(image.SchemasTopic)
-	if topic == nil || isPending(topic) || !takesCuts(i) || !n.covers(i, topic) {
+	if topic == nil || isPending(topic) || !n.covers(i, topic) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)

@@ -114,13 +114,6 @@ func (a *addition) refuse(format string, values ...any) {
 // inherit takes over from a mirror of the same name what is its state, and not its settings.
 func (a *addition) inherit(*kit.Context) error {
 	current, mirror := a.local.Image(), &a.plan.Mirror
-	if !current.Reads(image.MirrorFormat) {
-		return errors.New("mirroring is possible as soon as all nodes have joined and run this version or " +
-			"a newer one")
-	}
-	if mirror.Cuts && !current.Reads(image.SalvageFormat) {
-		return errors.New("--cuts works as soon as all nodes run this version")
-	}
 	before, found := image.FindMirror(current, mirror.Name)
 	mirror.Version, mirror.Cluster, mirror.Paused, mirror.Ended = before.Version, "", false, false
 	if a.plan.Replaces = found && !before.Ended; !a.plan.Replaces {

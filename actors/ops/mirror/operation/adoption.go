@@ -78,7 +78,7 @@ func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, t
 	}
 	// A topic that returns has all that the source had when it forked.
 	planned.State, a.currentAt[topic.Name] = api.Returns, first.At
-	planned.Truncates = canTruncate(a.local.Image(), topic, source)
+	planned.Truncates = canTruncate(topic, source)
 	for index, place := range site.PlacesOf(topic) {
 		var fork partition.Fork // A partition that was added here later has nothing in common with the source.
 		if end := a.there.Of(place); a.forkedFrom(topic, place) {

@@ -119,11 +119,6 @@ func (w *change) plan(now time.Time) (steps.Step, error) {
 	if !w.isWhole() && (request.Action == api.Limit || request.Action == api.Remove) {
 		return nil, fmt.Errorf("%s is for the whole mirror, and takes no topics", request.Action)
 	}
-	// A controller of release 0.4.0 would store the states of the topics without these fields.
-	isNew := request.Fence || request.ReadOnlyFor != 0 || request.Redirect || request.Drill || request.Consistent
-	if isNew && !w.local.Image().Reads(image.SalvageFormat) {
-		return nil, errors.New("these flags work as soon as all nodes run this version")
-	}
 	if (request.Consistent || request.Drill) && request.Action != api.Failover && request.Action != api.Freeze ||
 		request.Action == api.Freeze && !request.Consistent {
 		return nil, errors.New("only a failover can be consistent or a drill")

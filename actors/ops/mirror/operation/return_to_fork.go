@@ -20,9 +20,8 @@ import (
 
 // canTruncate reports whether a diverged topic can stay. No topic can lose partitions, and the registry has
 // to begin anew with its topic.
-func canTruncate(i *image.Image, topic *image.Topic, source *site.Topic) bool {
-	return i.Reads(image.SalvageFormat) && len(topic.Partitions) <= len(source.Leaders) &&
-		topic.Name != image.SchemasTopic &&
+func canTruncate(topic *image.Topic, source *site.Topic) bool {
+	return len(topic.Partitions) <= len(source.Leaders) && topic.Name != image.SchemasTopic &&
 		!slices.ContainsFunc(topic.Partitions, func(p image.Partition) bool { return !image.CanTruncate(p) })
 }
 

@@ -48,9 +48,6 @@ func DescribeCluster(env *request.Env, client request.Client, r *protocol.Reques
 			admintag.AddRegistry(&response.UnknownTags, env.RegistryURL())
 		}
 	}
-	if admintag.OldestReleaseTag.IsIn(&body.UnknownTags) && env.OldestRelease != nil {
-		admintag.OldestReleaseTag.Set(&response.UnknownTags, env.OldestRelease())
-	}
 	for _, broker := range view.Brokers(client.Listener, fenced) {
 		at := kmsg.NewDescribeClusterResponseBroker()
 		at.NodeID, at.Host, at.Port, at.Rack = broker.ID, broker.Host, broker.Port, broker.Rack

@@ -1,4 +1,4 @@
-package downgrade
+package formats
 
 import (
 	"io/fs"
@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
 var source = os.DirFS("../../..")
@@ -55,9 +56,17 @@ func formatsOfSource(t *testing.T) []string {
 	return found
 }
 
+// releases returns the numbers of all releases.
+func releases(t *testing.T) (numbers []string) {
+	for _, row := range regexp.MustCompile(`(?m)^([\d.]+) `).FindAllStringSubmatch(read(t, "tests/compat/released/releases.txt"), -1) {
+		numbers = append(numbers, row[1])
+	}
+	return numbers
+}
+
 func TestEveryFormatVersionIsAccountedFor(t *testing.T) {
 	found, listed := formatsOfSource(t), map[string]bool{}
-	for line := range strings.Lines(read(t, "actors/metadata/downgrade/testdata/formats.txt")) {
+	for line := range strings.Lines(read(t, "tests/repo/formats/testdata/formats.txt")) {
 		words := strings.Fields(line)
 		if len(words) < 2 || words[0] == "#" {
 			continue
@@ -66,36 +75,24 @@ func TestEveryFormatVersionIsAccountedFor(t *testing.T) {
 		if !slices.Contains(found, words[1]) {
 			t.Errorf("the source no longer has %s", words[1])
 		}
-		if isExplained := len(words) > 2; !isExplained && !isNeeded(Release(words[0])) {
-			t.Errorf("%s needs %s, but no rule does", words[1], words[0])
+		isReleased := slices.Contains(releases(t), words[0])
+		if !isReleased && len(words) == 2 {
+			t.Errorf("%s is not released: end its line with the feature that first writes it", words[1])
+		}
+		format, is := strings.CutPrefix(words[1], "actors/metadata/image/features.formatRead=")
+		if is && isReleased != (format == strconv.Itoa(features.OldestFormat)) {
+			t.Errorf("features.OldestFormat is %d, and has to be the formatRead of the latest release", features.OldestFormat)
 		}
 	}
 	for _, format := range found {
 		if !listed[format] {
-			t.Errorf("%s is new: add a rule to rules.go, and a line to testdata/formats.txt", format)
+			t.Errorf("%s is new: write it only when a feature needs it, and add it to testdata/formats.txt", format)
 		}
 	}
 }
 
-func isNeeded(release Release) bool {
-	for format := range formatCauses {
-		if firstReader(format) == release {
-			return true
-		}
-	}
-	return slices.ContainsFunc(metadataRules, func(r metadataRule) bool { return r.needs == release }) ||
-		slices.ContainsFunc(nodeRules, func(r nodeRule) bool { return r.needs == release })
-}
-
-func TestTheTableEndsWithThisProgram(t *testing.T) {
-	last, format := releases[len(releases)-1], features.Registered()[features.Format].Max
-	if last.format != format || formatCauses[format] == "" {
-		t.Errorf("metadata format %d is missing in releases or in formatCauses", format)
-	}
-	released := regexp.MustCompile(`(?m)^([\d.]+) `)
-	for _, match := range released.FindAllStringSubmatch(read(t, "tests/compat/released/releases.txt"), -1) {
-		if !Release(match[1]).Before(last.release) {
-			t.Errorf("releases needs a row for %s, and one for the release after it", match[1])
-		}
+func TestTheHandshakeCountsTheReleases(t *testing.T) {
+	if want := len(releases(t)) + 1; wire.Release != want {
+		t.Errorf("got wire.Release = %d, want %d", wire.Release, want)
 	}
 }
