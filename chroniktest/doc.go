@@ -13,7 +13,7 @@
 //
 // # Transactions
 //
-// Use franz-go 1.22.4 or later, which this module requires; only a replace directive selects an older one.
+// Use franz-go 1.22.6 or later, which this module requires; only a replace directive selects an older one.
 // In 1.22.2, EndTransaction can abort a transaction and return nil for TryCommit. That happens when the
 // first record for a topic is acknowledged before the client has stored the partitions of that topic, and a
 // broker in memory is fast enough for that.

@@ -24,7 +24,7 @@ exec "$here/%s" -from "$here" -dir . -systems %s "$@"
 `
 
 const bundleReadme = `This folder measures Chronik beside other brokers, without any registry, Go or Maven.
-It needs Linux on %s, and Java 17 in the PATH for Kafka. Go to a folder on the disk to measure, and call:
+It needs Linux on %s, and Java 25 in the PATH for Kafka. Go to a folder on the disk to measure, and call:
     /path/to/this/run                                      everything, in an hour
     /path/to/this/run -scenarios produce-p100 -rounds 3    what you choose; -scenarios list prints them
 It prints tables and a line of JSON, and leaves nothing behind.

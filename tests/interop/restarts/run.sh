@@ -16,7 +16,7 @@ install_python
 
 fill_java_host() {
   mvn -q -B -f "$data/pom.xml" -Dkafka.version="$(sed -n 's|.*<kafka.version>\(.*\)<.*|\1|p' "$here/java/pom.xml")" \
-    org.apache.maven.plugins:maven-dependency-plugin:3.7.1:copy-dependencies -DoutputDirectory="$1" &&
+    org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -DoutputDirectory="$1" &&
     javac -cp "$1/*" -d "$1" "$data/Host.java"
 }
 link restarts-java fill_java_host "$here/java/pom.xml" "$data"/{pom.xml,Host.java} <(java -version 2>&1)
