@@ -39,7 +39,7 @@ func (t *tables) isEmpty() bool { return t.shares.Number() == 0 && t.copy.Number
 
 func (t *tables) clone() tables { return tables{t.shares.Clone(), t.copy} }
 
-// version returns the oldest version that can hold the tables, so that older brokers read what they can.
+// version returns the oldest version that can hold the tables. A format is raised only when needed.
 func (t *tables) version() byte {
 	if t.copy.Number == 0 {
 		return sealVersion

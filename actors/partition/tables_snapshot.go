@@ -11,7 +11,7 @@ import (
 )
 
 // In a snapshot transfer the tables are sent in chunks after those of the log. They are sent only if they
-// have ever had a command, because older versions do not know these chunks.
+// have ever had a command.
 //
 //	mark      uint8    0xff, with which no chunk of a log begins
 //	version   uint8    as in a checkpoint

@@ -16,7 +16,7 @@ const (
 	// LoginsTag makes DescribeUserSCRAMCredentials return image.ExportedLogins.
 	LoginsTag JSONTag = tag + 6
 	// CutTag turns DescribeCluster into a cuts.Request, which is answered with a cuts.Response.
-	CutTag JSONTag = tag + 8
+	CutTag JSONTag = tag + 8 // The commands of 0.5.0 send tag + 7.
 )
 
 // Set adds the tag to a message. The value has only plain fields.

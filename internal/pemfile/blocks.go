@@ -20,17 +20,25 @@ type block struct {
 
 func (b block) damaged() bool { return b.der == nil && !b.encrypted }
 
-const begin = "-----BEGIN "
+const begin = "-----BEGIN"
 
 var (
-	boundary = regexp.MustCompile(`-----(?i:BEGIN|END) [\w #.]{1,40}-----`)
+	boundary = regexp.MustCompile(`-----(?i:BEGIN|END)\s[\w\s#.]{1,40}-----`)
+	notASCII = regexp.MustCompile(`[^[:ascii:]]`)
 	// Escaped line ends remain when a block is copied out of JSON or out of an environment variable.
 	escapedLineEnds = strings.NewReplacer(`\n`, "", `\r`, "")
 )
 
 // blocks returns the blocks of the file, including the damaged ones. There is at least one, or an error.
 func (f File) blocks() ([]block, error) {
-	text, err := textfile.Decode(f.Text)
+	saved := f.Text
+	if bytes.Contains(saved, []byte(begin)) { // It is not UTF-16, or only in part.
+		saved = bytes.TrimRight(saved, "\x00")
+		if bytes.IndexByte(saved, 0) >= 0 {
+			return nil, fmt.Errorf("%s has zero bytes, like a part in UTF-16; save it as UTF-8", f.Path)
+		}
+	}
+	text, err := textfile.Decode(saved)
 	parts := strings.Split(normalize(string(text)), begin)[1:]
 	if len(parts) == 0 {
 		return nil, fmt.Errorf("%s is not a PEM file: %s", f.Path, guess(f.Text, err))
@@ -71,18 +79,18 @@ func (f File) damageError(index int) error {
 	return fmt.Errorf("%s is damaged or incomplete: its PEM block %d cannot be read", f.Path, index+1)
 }
 
-// normalize returns the text as pem.Decode needs it: without comments, indentation and empty lines, and with
-// each BEGIN and END in upper case on a line of its own.
+// normalize returns the text as pem.Decode needs it: in ASCII, without comments, indentation and empty lines,
+// and with each BEGIN and END in upper case on a line of its own.
 func normalize(text string) string {
 	var kept strings.Builder
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\r' || r == '\n' }) {
-		line = strings.TrimSpace(textfile.TrimMark(line)) // Concatenated files have several marks.
+		line = strings.TrimSpace(notASCII.ReplaceAllString(line, "")) // Web pages add invisible characters.
 		if line != "" && line[0] != '#' {
 			kept.WriteString(escapedLineEnds.Replace(line) + "\n")
 		}
 	}
 	text = boundary.ReplaceAllStringFunc(kept.String(), func(line string) string {
-		return "\n" + strings.ToUpper(line) + "\n"
+		return "\n" + strings.Join(strings.Fields(strings.ToUpper(line)), " ") + "\n"
 	})
 	return strings.ReplaceAll(text, "\n\n", "\n")
 }

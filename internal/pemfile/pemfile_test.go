@@ -63,6 +63,21 @@ func TestUTF16WithoutAMarkIsRefusedWithItsCause(t *testing.T) {
 	}
 }
 
+func TestNoBlockIsSkippedSilently(t *testing.T) {
+	one, two := string(authority.New(t, "One").PEM()), string(authority.New(t, "Two").PEM())
+	wide := "\xff\xfe" + strings.ReplaceAll(one, "", "\x00")[1:]
+	for saved, whole := range map[string]bool{
+		one + strings.Replace(two, "BEGIN ", "BEGIN\n", 1): true, one + strings.Replace(two, "BEGIN ", "BEGIN  ", 1): true,
+		one + two + "\x00": true, one + strings.ReplaceAll(two, "\n", "\u200b\n"): true,
+		one + two + "-----BEGIN ": false, wide + two: false, wide + two + "\n": false,
+	} {
+		got, err := file([]byte(saved)).Bundle(pemfile.Servers)
+		if complete := err == nil && len(got.Skipped) == 0; complete != whole || whole && len(got.CAs) != 2 {
+			t.Errorf("%.30q...%q: got %v, %v", saved, saved[len(saved)-30:], got, err)
+		}
+	}
+}
+
 func TestTheChainHasValidSuccessorsInAnyOrder(t *testing.T) {
 	root, now := authority.New(t, "Root"), time.Now()
 	between := root.Below("Between")

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -40,8 +41,8 @@ func (p *Peers) CheckRelease(remote *Hello, number uint64) error {
 		older.Node, older.Build, newer.Node, newer.Build)
 }
 
-// probeRelease notes a peer that lacks ServiceEvents. The server refuses calls of unknown services at once and
-// in order, so the answer to a second call, for a service that no release has, ends the wait.
+// probeRelease notes a peer that lacks ServiceEvents. The server refuses calls of unknown services at once
+// and in order, so the answer to a second call, for a service that no release has, ends the wait.
 func (d *dialer) probeRelease(control grpc.ClientStream, remote *Hello) error {
 	const last, noService = math.MaxUint64, math.MaxUint8
 	frame := wire.Frame{Items: []wire.Item{
@@ -56,7 +57,9 @@ func (d *dialer) probeRelease(control grpc.ClientStream, remote *Hello) error {
 			return plain(err)
 		}
 		for _, item := range answer.Items {
-			if item.Number == last {
+			if item.Kind == wire.Refuse {
+				return refusal{error: errors.New(item.Text)}
+			} else if item.Number == last {
 				return nil
 			}
 			if strings.Contains(item.Text, fmt.Sprintf("service %d", ServiceEvents)) {

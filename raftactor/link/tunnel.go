@@ -24,7 +24,7 @@ const (
 )
 
 // ErrNoTunnels says that Options.Transport has no tunnels. Calls still reach the peer.
-var ErrNoTunnels = errors.New("the node has no tunnels")
+var ErrNoTunnels = errors.New("the transport has no tunnels")
 
 // Socket is the connection in which a tunnel ends on the node that accepts it.
 type Socket interface {

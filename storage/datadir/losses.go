@@ -7,7 +7,7 @@ import (
 )
 
 // A loss can be found while the metadata takes no change: in a salvage, or just before the node stops. Its
-// report waits in meta.properties. Earlier versions keep that key, so it also outlasts a downgrade.
+// report waits in meta.properties.
 
 const (
 	// MaxLossBytes bounds the text of a report.

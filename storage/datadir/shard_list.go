@@ -61,9 +61,6 @@ func (d *Dir) Shards() (Shards, error) {
 	return Shards{}, nil // No shard has had a replica yet.
 }
 
-// Version returns the version of the directory's identity, which SetShards raises. It waits for no disk.
-func (d *Dir) Version() int { return max(d.identity().version, 1) }
-
 // SetShards durably replaces the list. After an error, a later start may find either list.
 //
 // Before the first replica is listed, the identity gets the version that older releases refuse. They would

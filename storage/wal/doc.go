@@ -74,8 +74,7 @@
 // The keeper may overwrite the records that it does not need with blank ones (blank.go). erase.go erases the
 // log's own files.
 //
-// Blank records and the size in the header are optional within version 3. Release 0.3.0 writes neither and
-// ignores both, whereas a new version would keep a node from being rolled back during an upgrade.
+// Blank records and the size in the header are optional within version 3. Release 0.3.0 wrote neither.
 //
 // # Old bytes in reused files
 //

@@ -76,10 +76,6 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 				problems = append(problems, "Node "+strconv.Itoa(int(leader))+" does not search right now: "+err.Error())
 				found = search.Found{Parts: parts, Decodes: true} // No record has been skipped.
 			}
-			if err == nil && query.Uncommitted && !found.Uncommitted {
-				problems = append(problems, "Node "+strconv.Itoa(int(leader))+" finds only committed records: "+
-					"chronik-server read --uncommitted prints the others.")
-			}
 			all.Parts = append(all.Parts, found.Parts...)
 			all.Decodes, all.Undecoded = all.Decodes && found.Decodes, cmp.Or(all.Undecoded, found.Undecoded)
 			all.Unevaluated = cmp.Or(all.Unevaluated, found.Unevaluated)
@@ -104,12 +100,7 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 func (v *pageRequest) searchAt(node int32, query search.Query) (found search.Found, err error) {
 	defer logPanic(&v.host.Log)
 	err = errors.New("the search has failed; the log of this node says why") // A panic leaves this result.
-	hasExpressions := query.Where != "" || query.Columns != ""
-	found, err = v.host.Search(v.ctx, v.who, node, query)
-	if err == nil && hasExpressions && !found.Evaluates {
-		err = errors.New("its version knows neither Where nor Columns; chronik-server read has both")
-	}
-	return found, err
+	return v.host.Search(v.ctx, v.who, node, query)
 }
 
 // settleParts deals with what could not be read: a leader that has moved is found by the next step, and what

@@ -55,7 +55,7 @@ type Found struct {
 	// Undecoded is the first record that might have matched if it could have been decoded, or nil.
 	Undecoded *Undecoded `json:"undecoded,omitempty"`
 
-	// Evaluates confirms that the node has applied Query.Where and Query.Columns.
+	// Evaluates confirms Query.Where and Query.Columns. Release 0.5.0 checks it, and Uncommitted.
 	Evaluates bool `json:"evaluates,omitempty"`
 	// Unevaluated is the first record for which Query.Where has failed, or nil.
 	Unevaluated *Undecoded `json:"unevaluated,omitempty"`

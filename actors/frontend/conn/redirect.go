@@ -46,8 +46,9 @@ func (r *redirect) isDue(env *request.Env, client *request.Client, sent kmsg.Res
 // rebootstrapVersion is the first version of Metadata that has REBOOTSTRAP_REQUIRED.
 const rebootstrapVersion = 13
 
-// sendAway ends the connection of a client that is to bootstrap again; see request.Env.SendsAway. The requests
-// that have begun are answered, so that a producer does not repeat at the standby what was taken here.
+// sendAway ends the connection of a client that is to bootstrap again; see request.Env.SendsAway. The
+// requests that have begun are answered, so that a producer does not repeat at the standby what was taken
+// here.
 //
 // By default franz-go fails its records on REBOOTSTRAP_REQUIRED, and when a connection ends before its first
 // response. So it gets metadata without brokers, which leaves it with its seeds. For one other request of

@@ -20,7 +20,7 @@ const (
 // relayMethod carries the frames of a Kafka request and its response.
 var relayMethod = NewMethod(link.Bytes, link.Bytes)
 
-// relay passes the requests of one connection on to a node that has no tunnels.
+// relay passes the requests of one connection on over a link.Transport, which has no tunnels.
 type relay struct {
 	socket net.Conn // the client is at its other end
 	node   int32

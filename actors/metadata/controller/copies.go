@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // takeOriginal removes kafkaconfig.CopyOf from a request, and returns its value. It returns nil unless the
@@ -13,6 +14,9 @@ func takeOriginal(tail *image.Image, r *CreateTopic) (*kafkaconfig.Original, err
 	value := r.Configs[kafkaconfig.CopyOf]
 	if value == nil {
 		return nil, nil
+	}
+	if !tail.AllRegistered() { // The copy would get too few replicas.
+		return nil, refuse(protocol.InvalidConfig, "Topics can be copied as soon as all brokers have joined.")
 	}
 	r.Configs = maps.Clone(r.Configs)
 	delete(r.Configs, kafkaconfig.CopyOf)

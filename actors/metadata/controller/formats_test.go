@@ -51,3 +51,13 @@ func TestABrokerBelowTheOldestFormatCannotRegister(t *testing.T) {
 	w.refuses(controller.RegisterBroker{ID: 2, Directory: [16]byte{2}, Features: older}, protocol.InvalidRegistration,
 		"Broker 2 runs an older version, which cannot read the metadata of this cluster: upgrade it.")
 }
+
+func TestSomeChangesWaitForAllInitialVoters(t *testing.T) {
+	w := newWorld(t, 0, nil)
+	w.tail = image.New()
+	w.do(controller.FormCluster{ClusterID: "c", Founders: []int32{1, 2}})
+	w.do(controller.RegisterBroker{ID: 1, Directory: [16]byte{1}, Features: features.Registered()})
+	w.refuses(controller.SetAutomaticMoves{}, protocol.InvalidRequest, "Automatic moves can be set once all brokers have joined.")
+	w.refuses(controller.CreateTopic{Name: "a", Partitions: 1, ReplicationFactor: 1, Configs: map[string]*string{kafkaconfig.CopyOf: new("")}},
+		protocol.InvalidConfig, "Topics can be copied as soon as all brokers have joined.")
+}

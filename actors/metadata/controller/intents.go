@@ -54,6 +54,9 @@ func (p *Planner) planPlacement(tail *image.Image, request any) (Plan, error) {
 	case SetMaintenance:
 		return setMaintenance(tail, r)
 	case SetAutomaticMoves:
+		if !tail.AllRegistered() { // The registration of the last initial voter turns them on.
+			return Plan{}, refuse(protocol.InvalidRequest, "Automatic moves can be set once all brokers have joined.")
+		}
 		value := image.MovesOff
 		if r.On {
 			value = image.MovesOn

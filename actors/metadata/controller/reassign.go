@@ -45,9 +45,8 @@ func reassignPartition(tail *image.Image, r ReassignPartition) (*metadatapb.Comm
 // manualReassignment pins the partition, so that the reconciler does not undo what a client has asked for.
 func manualReassignment(id image.TopicID, r ReassignPartition) *metadatapb.Command {
 	pinned := &metadatapb.Reassignment{Partition: r.Partition, Brokers: r.Brokers, Pin: true}
-	return &metadatapb.Command{Kind: &metadatapb.Command_ReassignPartitions{
-		ReassignPartitions: &metadatapb.ReassignPartitions{Id: id[:], Partitions: []*metadatapb.Reassignment{pinned}},
-	}}
+	all := &metadatapb.ReassignPartitions{Id: id[:], Partitions: []*metadatapb.Reassignment{pinned}}
+	return &metadatapb.Command{Kind: &metadatapb.Command_ReassignPartitions{ReassignPartitions: all}}
 }
 
 // completeReassignment answers at once when the partition has these replicas already, since the leader of its

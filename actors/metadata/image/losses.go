@@ -12,7 +12,7 @@ import (
 )
 
 // LossBroker is the broker id under whose dynamic configs the reports of loss are stored, each with its id as
-// the name. Older versions keep those configs and ignore them.
+// the name.
 const LossBroker = PolicyBroker - 1
 
 // Setting one of these configs of LossBroker changes the reports.
@@ -22,7 +22,7 @@ const (
 )
 
 // UncleanReason is the reason of a forced reconfiguration that may lose acknowledged records. It is no Reason
-// of a move, and older versions do not read the reason of such a command.
+// of a move.
 const UncleanReason = 255
 
 const (

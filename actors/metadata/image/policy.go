@@ -5,8 +5,7 @@ import (
 	"strconv"
 )
 
-// PolicyBroker is the broker id under whose dynamic configs the policy of the cluster is stored. Older
-// versions keep those configs and ignore them, so only PolicyBinding prevents a rollback. Package
+// PolicyBroker is the broker id under whose dynamic configs the policy of the cluster is stored. Package
 // actors/metadata/policy writes them, and clients cannot.
 const PolicyBroker int32 = math.MaxInt32
 

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
-	"github.com/chronik-go/chronik/internal/show"
 )
 
 // actions are the routes that change the cluster. The Action methods below have their paths, audit texts and
@@ -222,8 +221,7 @@ func (m GiveUpDisk) Action() Action {
 // Rebalance spreads replicas and leaders evenly over the nodes and racks. The request returns once it is
 // stored. Status.Reassigning is above 0 until the rebalance has ended.
 type Rebalance struct {
-	// KeepManual leaves out the partitions that were placed by hand. It has a route of its own, because an
-	// older version ignores the body and would move them.
+	// KeepManual leaves out the partitions that were placed by hand. It has a route of its own.
 	KeepManual bool `json:"-"`
 }
 
@@ -246,7 +244,7 @@ func (m Rebalance) releaseManual(o *Options, r *http.Request) (int, Changed) {
 	status, answer := o.perform(r, m)
 	if status == http.StatusOK && pinned > 0 {
 		answer.Message += fmt.Sprintf("; %s released, and may move",
-			show.Counted(pinned, "partition that was placed by hand is", "partitions that were placed by hand are"))
+			counted(pinned, "partition that was placed by hand is", "partitions that were placed by hand are"))
 	}
 	return status, answer
 }
@@ -254,8 +252,7 @@ func (m Rebalance) releaseManual(o *Options, r *http.Request) (int, Changed) {
 // AddReplicas adds replicas to the partitions that have fewer than the configured replication factor. The
 // request returns once it is stored. Status.Growing has the topics that remain.
 type AddReplicas struct {
-	// Topics limits the request. It has a route of its own, because an older version ignores the body and
-	// would copy all topics.
+	// Topics limits the request. It has a route of its own.
 	Topics []string `json:"topics,omitempty"`
 }
 

@@ -89,7 +89,7 @@ func removeOrphans(o *Options, w http.ResponseWriter, r *http.Request) {
 }
 
 // validate returns what is wrong with a request for the route of single topics, or for that of the cluster.
-// The routes differ so that an older node, which knows no Topics, never restores the cluster in their place.
+// The routes differ so that a request that has lost its Topics never restores the cluster in their place.
 func (r *Restore) validate(topics bool) string {
 	switch {
 	case topics && len(r.Topics) == 0:

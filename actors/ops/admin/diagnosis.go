@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/events"
-	"github.com/chronik-go/chronik/internal/show"
 )
 
 // diagnosis derives alarms from a status. The find methods add the causes. The explain methods then attach
@@ -77,7 +76,7 @@ func (d *diagnosis) findUnreadyNodes() {
 		}
 		if disks := d.findOfflineDisks(f); f.Offline > 0 && len(disks) == 0 {
 			d.addForNode(events.OfflineReplicas, f.Node,
-				"has given up "+show.Counted(f.Offline, "replica", "replicas"))
+				"has given up "+counted(f.Offline, "replica", "replicas"))
 		}
 	}
 }
@@ -257,12 +256,12 @@ func (d *diagnosis) explainLeaderless(s *Status) {
 const maxOfflineTopics = 20
 
 func leaderless(partitions int, topics []string) Alarm {
-	text := show.Counted(partitions, "partition has", "partitions have") + " no leader"
+	text := counted(partitions, "partition has", "partitions have") + " no leader"
 	if topics = slices.Compact(topics); len(topics) > 0 {
 		text += ", in " + strings.Join(topics[:min(len(topics), maxOfflineTopics)], ", ")
 	}
 	if more := len(topics) - maxOfflineTopics; more > 0 {
-		text += " and " + show.Counted(more, "more topic", "more topics")
+		text += " and " + counted(more, "more topic", "more topics")
 	}
 	return clusterAlarm(events.NoLeader, text)
 }
@@ -284,13 +283,13 @@ func (d *diagnosis) explainUnderReplicated(s *Status) {
 			continue
 		}
 		if len(naming(d.alarms, node.ID)) == 0 {
-			text := "has " + show.Counted(node.OutOfSync, "replica", "replicas") + " outside the ISR"
+			text := "has " + counted(node.OutOfSync, "replica", "replicas") + " outside the ISR"
 			d.addForNode(events.OutOfSync, node.ID, text)
 		}
 		causes = append(causes, naming(d.alarms, node.ID)...)
 	}
 	d.explain(causes, clusterAlarm(events.UnderReplicated,
-		show.Counted(s.UnderReplicated, "partition is", "partitions are")+" under-replicated"))
+		counted(s.UnderReplicated, "partition is", "partitions are")+" under-replicated"))
 }
 
 func (d *diagnosis) explainObstacles() {
@@ -301,6 +300,14 @@ func (d *diagnosis) explainObstacles() {
 			d.explain(naming(d.outages, obstacle.Node), blocked)
 		}
 	}
+}
+
+// counted is show.Counted with plain digits, because scripts take the numbers out of alarms.
+func counted(number int, singular, plural string) string {
+	if number == 1 {
+		return "1 " + singular
+	}
+	return strconv.Itoa(number) + " " + plural
 }
 
 // nodeList returns "node 1" or "nodes 1, 2".

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/internal/events"
-	"github.com/chronik-go/chronik/internal/show"
 )
 
 // LastLoss returns the id of the newest report of loss, or 0 if there is none.
@@ -18,7 +17,7 @@ func (s *Status) LastLoss() uint64 {
 // LossReports returns a sentence for each report of loss.
 func (s *Status) LossReports() (texts []string) {
 	if s.LossesOmitted > 0 {
-		texts = append(texts, show.Counted(s.LossesOmitted, "earlier report is", "earlier reports are")+" not kept")
+		texts = append(texts, counted(s.LossesOmitted, "earlier report is", "earlier reports are")+" not kept")
 	}
 	for _, loss := range s.Losses {
 		texts = append(texts, fmt.Sprintf("report %d: %s", loss.ID, loss.Text))

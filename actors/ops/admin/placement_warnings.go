@@ -8,7 +8,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
-	"github.com/chronik-go/chronik/internal/show"
 )
 
 // minRacks is the smallest number of racks of which a quorum can lose any one.
@@ -75,7 +74,7 @@ func (s *ClusterStatus) RackWarnings() (found []string) {
 			needing = append(needing, "the metadata")
 		}
 		if risk.Partitions > 0 {
-			needing = append(needing, show.Counted(risk.Partitions, "partition", "partitions"))
+			needing = append(needing, counted(risk.Partitions, "partition", "partitions"))
 		}
 		found = append(found, fmt.Sprintf("rack %s is a single point of failure for %s; %s",
 			risk.Rack, strings.Join(needing, " and "), s.rackAdvice(risk, len(racks), len(without) == 0)))

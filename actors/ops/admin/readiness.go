@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/storage/janitor"
 )
 
@@ -109,5 +108,5 @@ func CheckCaughtUp(self Status, cluster ClusterStatus) error {
 		return nil
 	}
 	return fmt.Errorf("the node still gets records that it missed, of %s or more",
-		show.Counted(behind, "partition", "partitions"))
+		counted(behind, "partition", "partitions"))
 }

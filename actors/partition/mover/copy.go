@@ -47,7 +47,7 @@ var (
 type step struct{}
 
 // CopySpec returns a mover that copies a replica to the shard of the options. It stops when it has set the
-// Outcome. After a success the replica writes no checkpoints, until partition.Replica.HoldCheckpoints ends that.
+// Outcome. After a success the replica writes no checkpoints, until its HoldCheckpoints ends that.
 func CopySpec(replica *partition.Replica, to *partition.Options, table *Table, progress *Progress) kit.Spec {
 	return specOf(to, func() kit.Actor {
 		return &copier{replica: replica, to: to, table: table, progress: progress, lastBytes: math.MaxInt32}

@@ -26,7 +26,7 @@ import (
 // groups that wait, and a group that has its target members needs none.
 //
 // An epoch in the group's own log would save the barrier. But checkpoints, snapshots and witnesses would have
-// to store it, and nodes of older versions would drop it.
+// to store it.
 
 const (
 	// barrierTimeout is how long the controller has to answer a read barrier.

@@ -51,7 +51,7 @@ func passwordIn(from io.Reader, name string) (string, error) {
 		return "", ops.Misuse("new password: %s has more than %s; this cannot be right",
 			name, show.Bytes(maxPasswordBytes))
 	}
-	if text, err = textfile.DecodeUTF8(text); err != nil {
+	if text, err = textfile.Decode(text); err != nil {
 		return "", ops.Misuse("new password: %s: %v", name, err)
 	}
 	password := session.FirstLine(string(text))

@@ -101,7 +101,7 @@ func printWritten(s *session.Session, written *jobs.Written) error {
 		fmt.Sprintf("backup %s is in %s: %s", show.Text(written.Name), show.Text(written.Bucket),
 			contents(&written.Summary)),
 	}
-	if written.Uncovered != nil && len(written.Unsaved) == 0 { // a node of an older version does not tell
+	if len(written.Unsaved) == 0 {
 		lines = append(lines, fmt.Sprintf("it has %s of records besides tiered storage; %s were uploaded now",
 			show.Bytes(written.RecordBytes), show.Bytes(written.UploadedBytes)))
 		lines = append(lines, show.Coverage(written.NewestRecord,

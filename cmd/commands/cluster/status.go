@@ -43,7 +43,7 @@ func printStatus(out *show.Printer, s *admin.Status) {
 		printLine(out, "healthy")
 		return
 	}
-	for _, alarm := range alarmsOf(s) {
+	for _, alarm := range s.Alarms {
 		_ = out.Line("%s", out.Bad("! "+show.Text(alarm.Text))) // See printLine.
 		if len(alarm.Nodes) > 0 && !strings.Contains(alarm.Text, "node ") {
 			printLine(out, "    on node %s", show.IDs(alarm.Nodes, ", "))
@@ -55,18 +55,6 @@ func printStatus(out *show.Printer, s *admin.Status) {
 			printLine(out, "    %s", show.Text(alarm.Advice))
 		}
 	}
-}
-
-// alarmsOf returns the alarms as the node reports them, since a newer node knows causes that this command
-// does not. An older node has only problems.
-func alarmsOf(s *admin.Status) []admin.Alarm {
-	alarms := s.Alarms
-	if len(alarms) == 0 {
-		for _, problem := range s.Problems {
-			alarms = append(alarms, admin.Alarm{Text: problem})
-		}
-	}
-	return alarms
 }
 
 func printCounts(out *show.Printer, s *admin.Status) {
@@ -126,7 +114,7 @@ func printNodes(out *show.Printer, s *admin.Status) {
 		columns = append(columns, "WITNESSES")
 	}
 	graded := slices.ContainsFunc(s.Nodes, func(node admin.NodeStatus) bool { return node.Health != "" })
-	if graded { // An older node knows no grades.
+	if graded {
 		columns = append(columns, "HEALTH")
 	}
 	scrubs := slices.ContainsFunc(s.Nodes, func(node admin.NodeStatus) bool { return node.Scrub != nil })

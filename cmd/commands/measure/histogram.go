@@ -25,7 +25,7 @@ func (s *histogram) add(length time.Duration) {
 	_ = s.counts.RecordValue(int64(min(max(length, 0), maxLatency))) // It fails only outside this range.
 }
 
-// percentile returns an upper bound of the given percentile, from 0 to 100.
+// percentile returns the given percentile, from 0 to 100.
 func (s *histogram) percentile(percent float64) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -154,7 +154,7 @@ func (s *Session) identifyConfigured(settings *config.Config) (identity, error) 
 func (s *Session) identify(node *nodeapi.Client) (got identity, err error) {
 	_, body, err := node.Call(s.Context, nodeapi.RequestTimeout, http.MethodGet, "/admin/health", nil)
 	if err == nil && (json.Unmarshal(body, &got) != nil || got.Cluster == "") {
-		err = node.Read(s.Context, "/admin/status", &got) // An older version has the cluster id only there.
+		err = node.Read(s.Context, "/admin/status", &got) // It says why the node does not tell.
 	}
 	return got, err
 }

@@ -362,8 +362,8 @@ func (a *Client) send(
 	}
 	handled := response.StatusCode < http.StatusMultipleChoices || response.StatusCode == http.StatusNotFound
 	if a.of != nil && handled && response.Header.Get(admin.NodeHeader) == "" {
-		return reply{}, fmt.Errorf("%s is older than this command and passes nothing to node %d, "+
-			"or a proxy drops the response header %s", a.name(), *a.of, admin.NodeHeader)
+		return reply{}, fmt.Errorf("%s does not confirm that node %d has answered: a proxy may drop the "+
+			"response header %s", a.name(), *a.of, admin.NodeHeader)
 	}
 	return reply{response.StatusCode, response.Header, body}, nil
 }

@@ -119,7 +119,7 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 		{asJSON, "[{\"value\":1},\n2]", `line 2: "2]" is not a JSON object`},
 		{asJSON, "{\"value\":1}\nhello", `line 2: "hello" is not a JSON object`},
 		{asJSON, `{"value":"\ud83dx"}`, `line 1: a \u escape is half a surrogate pair`},
-		{asJSON, `{"value":"C:\dir"}`, "line 1: it is not valid JSON"},
+		{asJSON, `{"value":"C:\dir"}`, "line 1: it is not valid JSON: invalid escape"},
 		{asJSON, `{"value_base64":null}`, "line 1: null is not base64"},
 		{asJSON, "{\"value\":\"gr\xf6\"}", "line 1: it is no UTF-8"},
 		{asJSON, "[" + strings.Repeat(`{"value":1},`, 1000), "line 1: it is larger than the topic allows (max.message.bytes); if"},
@@ -140,6 +140,13 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 		if _, err := parseAll(c.write, c.input); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%.80q: got %v, want %q", c.input, err, c.want)
 		}
+	}
+}
+
+func TestNestedJSONKeepsItsEscapes(t *testing.T) {
+	all, err := parseAll(asJSON, `{"key":"\ufffd","value":{"a":"\ud83d"}}`)
+	if want := "\ufffd" + `={"a":"\ud83d"}`; err != nil || summarize(all) != want {
+		t.Errorf("got %q, %v, want %q", summarize(all), err, want)
 	}
 }
 

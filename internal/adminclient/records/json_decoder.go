@@ -2,6 +2,7 @@ package records
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -21,7 +22,9 @@ type decoder struct {
 	err    error  // The first error.
 	block  []byte // Keys and values are appended to it, so that many records share one allocation.
 
-	hasReplacement bool // A string has U+FFFD.
+	source         []byte
+	verbatim       [][]byte // The parts of the source whose escapes are not decoded.
+	hasReplacement bool     // A string has U+FFFD.
 }
 
 // blockBytes is the capacity of decoder.block, unless a record needs more.
@@ -36,13 +39,13 @@ func (d *decoder) decode(source []byte, read func()) error {
 		d.block = make([]byte, 0, max(blockBytes, len(source)))
 	}
 	d.tokens.ResetBytes(source)
-	d.err, d.hasReplacement = nil, false
+	d.source, d.verbatim, d.err, d.hasReplacement = source, d.verbatim[:0], nil, false
 	switch read(); {
 	case d.err != nil:
 		return d.err
 	case d.tokens.Skip() != io.EOF:
 		return errTrailing
-	case d.hasReplacement && halfPair.Match(wholeEscapes.ReplaceAll(source, nil)):
+	case d.hasReplacement && halfPairs(source) > halfPairs(bytes.Join(d.verbatim, nil)):
 		return errors.New(`a \u escape is half a surrogate pair: bytes that are no text belong in value_base64`)
 	}
 	return nil
@@ -53,6 +56,10 @@ var (
 	wholeEscapes = regexp.MustCompile(`(?i)\\\\|\\ud[89ab]..\\ud[c-f]..`)
 	halfPair     = regexp.MustCompile(`(?i)\\ud[89a-f]`)
 )
+
+func halfPairs(source []byte) int {
+	return len(halfPair.FindAll(wholeEscapes.ReplaceAll(source, nil), -1))
+}
 
 func (d *decoder) fail(err error) {
 	if d.err == nil {
@@ -66,10 +73,8 @@ func (d *decoder) check(err error) {
 	case err == nil || d.err != nil:
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		d.err = errUnclosed
-	case errors.Unwrap(err) != nil:
-		d.check(errors.Unwrap(err))
-	default:
-		d.err = fmt.Errorf("it is not valid JSON: %w", err)
+	default: // jx names only the byte, and not what is wrong with it.
+		d.err = fmt.Errorf("it is not valid JSON: %w", cmp.Or(json.Unmarshal(d.source, new(any)), err))
 	}
 }
 
@@ -92,6 +97,7 @@ func (d *decoder) value() []byte {
 	d.tokens.Next() // It skips white space.
 	source, err := d.tokens.Raw()
 	d.check(err)
+	d.verbatim = append(d.verbatim, source)
 	return source
 }
 

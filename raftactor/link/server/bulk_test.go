@@ -205,7 +205,7 @@ func TestABulkConnectionJoinsOnlyItsOwnSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, ca, own := inMemory(t), authority.New(t, "Company"), hello(3)
 		n, certified := w.certifiedNode(1, ca, map[int32][]string{3: {"three:1"}}), mutual(t, ca, hosts("three"))
-		welcome, err := w.exchange(n, certified, wire.ControlMethod, wire.Item{Kind: wire.Greet, Hello: &own})
+		welcome, err := w.exchange(n, certified, wire.ControlMethod, wire.Item{Kind: wire.Greet, Hello: &own, Number: wire.GreetNumber(1, 1)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -104,7 +104,7 @@ func (w *world) greet(address string, number uint64) (answer wire.Frame, stream 
 		t.Fatal(err)
 	}
 	h := hello(1)
-	if err := stream.SendMsg(&wire.Frame{Items: []wire.Item{{Kind: wire.Greet, Hello: &h, Number: number}}}); err != nil {
+	if err := stream.SendMsg(&wire.Frame{Items: []wire.Item{{Kind: wire.Greet, Hello: &h, Number: wire.GreetNumber(number, 2)}}}); err != nil {
 		t.Fatal(err)
 	}
 	err = stream.RecvMsg(&answer)

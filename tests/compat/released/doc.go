@@ -18,7 +18,7 @@
 //	SHA256SUMS         the checksums of all these files
 //
 // All that is recorded must still hold, and there may be more. A new flag may exclude released ones. The
-// steps of the scenarios are the subjects of routes.txt and outputs.txt, so steps may be added but not edited.
+// steps of the scenarios are the subjects of routes.txt and outputs.txt, so they may be added but not edited.
 //
 // When a test fails, change the product. Only a break from which users gain, and whose upgrade step is in
 // CHANGELOG.md, may take its lines out of the record. The same commit updates SHA256SUMS.

@@ -64,7 +64,7 @@ func supportedPackages(t *testing.T) (dirs []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(manual), "\n| package | for |\n")
+	_, table, _ := strings.Cut(string(manual), "\n| package | for | names |\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(table, -1) {
 		dirs = append(dirs, row[1])

@@ -49,7 +49,7 @@ func (c *Changer) hasLeftItself(id int32) bool {
 	return id == c.report.Node && c.left.Err() != nil
 }
 
-// remove stores the drain of a broker. It returns admin.ErrUnderWay until the reconciler has removed it.
+// remove stores the drain of a broker. It returns admin.ErrStored until the reconciler has removed it.
 func (c *Changer) remove(ctx context.Context, m admin.RemoveNode) error {
 	ctx, cancel := c.concerning(ctx, m.ID)
 	defer cancel()

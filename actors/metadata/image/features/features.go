@@ -91,7 +91,7 @@ const Format = "chronik.format"
 // formatRead is the newest format that this program reads.
 const formatRead = 12
 
-// OldestFormat is the newest format that the previous release reads. Every member of a cluster has to read it.
+// OldestFormat is the newest format that the previous release reads. Every member has to read it.
 const OldestFormat = 12
 
 // Registered returns the features with which a broker registers: those that it supports, and its Format. The

@@ -67,7 +67,7 @@ func writerOf(ctx context.Context, b bucket.Bucket, backup string) string {
 func (s *Store) String() string { return s.prefix.Bucket().String() }
 
 // Distrust marks chunks as damaged for the backups of this node. It is for damage that is not stored in the
-// bucket: nodes of an older version store none.
+// bucket.
 func (s *Store) Distrust(objects []string) {
 	for _, object := range objects {
 		s.distrusted.Store(object, true)
