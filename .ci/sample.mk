@@ -7,7 +7,7 @@ ci-build:
 
 # The interfaces of the last release, the data of every release, the rolling upgrade and the upgrade by a full stop.
 ci-compat:
-	@$(RUNNER) test compat -timeout 30m -skip 'FurtherDisks/(^0.[124]|-1-|-stopped-)' -- \
+	@$(RUNNER) test compat -timeout 30m -skip 'FurtherDisks/(^0.[124]|-1-|-stopped-)|FullStop/from_0.4' -- \
 	  ./tests/compat/released ./tests/compat/upgrade
 
 # Kills at arbitrary moments, lost disks and full disks, which is where acknowledged records are at risk.

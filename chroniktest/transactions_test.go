@@ -40,7 +40,7 @@ func (p *pausedClient) partition(string) func(*kgo.Record, int) int {
 //  2. The metadata goroutine sends the waiting records on, and only then stores the partitions.
 //  3. Between the two, a record is acknowledged and the application calls EndTransaction.
 //  4. EndTransaction looks for acknowledged records in the stored partitions. In franz-go 1.22.2 it finds none,
-//     sends an abort and returns nil. In 1.22.4 it waits for the metadata goroutine first.
+//     sends an abort and returns nil. Later versions wait for the metadata goroutine.
 //
 // The test holds the metadata goroutine in step 2, in the partitioner of a second record.
 func TestACommitThatOvertakesTheClientsMetadataCommits(t *testing.T) {
@@ -60,12 +60,12 @@ func TestACommitThatOvertakesTheClientsMetadataCommits(t *testing.T) {
 	writer.Produce(ctx, kgo.StringRecord("committed"), func(_ *kgo.Record, err error) { acked <- err })
 	writer.Produce(ctx, kgo.StringRecord("pause"), nil)
 	paused.requests.Unlock()
-	if err := receive(t, acked); err != nil {
-		t.Fatal(err)
-	}
 	// A correct client waits for the metadata goroutine, so that has to resume at some time. A correct client passes
 	// with any delay; a faulty one is caught if it looks at its partitions within the delay.
 	defer time.AfterFunc(200*time.Millisecond, resume).Stop()
+	if err := receive(t, acked); err != nil {
+		t.Fatal(err)
+	}
 	if err := writer.EndTransaction(ctx, kgo.TryCommit); err != nil {
 		t.Fatal(err)
 	}

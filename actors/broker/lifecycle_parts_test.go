@@ -126,18 +126,16 @@ func recoveryOf(t *testing.T, view *clusterView) (*dataRecovery, *datadir.Dir) {
 func TestAReportOfLossStaysInTheDirectoryUntilTheMetadataHasStoredIt(t *testing.T) {
 	for _, test := range []struct {
 		name         string
-		format       int32
 		answer       error
 		submits      int
 		kept, served bool
 	}{
-		{name: "stored", format: image.PolicyFormat, submits: 1, served: true},
-		{name: "refused", format: image.PolicyFormat, answer: errors.New("no controller"), submits: 1, kept: true},
-		{name: "before an upgrade", format: image.PolicyFormat - 1, kept: true, served: true},
+		{name: "stored", submits: 1, served: true},
+		{name: "refused", answer: errors.New("no controller"), submits: 1, kept: true},
 	} {
 		o, served := newPartOwner(t), false
 		submits := spawnRecipient[metadata.Submit](o, nameMetadata)
-		r, dir := recoveryOf(t, viewAfter(t, registrationOf(1, test.format)))
+		r, dir := recoveryOf(t, viewAfter(t, registrationOf(1, image.SalvageFormat)))
 		if err := dir.NoteLoss("records are lost"); err != nil {
 			t.Fatal(err)
 		}

@@ -98,15 +98,6 @@ func (a Address) Done() <-chan struct{} {
 	return nil
 }
 
-// Ref is an Address that takes only messages of one type.
-type Ref[M any] struct{ Address }
-
-// RefOf returns a Ref that sends messages of type M to a.
-func RefOf[M any](a Address) Ref[M] { return Ref[M]{a} }
-
-// Tell sends a message like Address.Tell.
-func (r Ref[M]) Tell(message M) { r.Address.Tell(message) }
-
 // Child returns the Address of a child by its name, whether or not it exists at the moment. A message goes to
 // the child that has the name when it arrives, and is refused if there is none. So it follows a child that
 // its parent rebuilds; the Address that Spawn returned does not. Watch, Stop and Poison apply to the

@@ -148,7 +148,7 @@ func TestAddresses(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	var got []any
 	f := kit.AddressFor("io/writer", func(message any) { got = append(got, message) })
-	kit.RefOf[int](f).Tell(7)
+	f.Tell(7)
 	if f.ID() != "io/writer" || f.Name() != "writer" || f.String() != f.ID() || got[0] != 7 {
 		t.Errorf("got %v at %v", got, f)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -65,7 +66,8 @@ func newStage(t *testing.T) *stage {
 	s.caller = kittest.NewProbe(system, "caller")
 	s.raft.Spawn(t, "group-meta", kit.Spec{New: func() kit.Actor { return relay{s.core.Address} }})
 	s.options = Options{
-		NodeID: 1, Directory: [16]byte{7}, Identity: usedDirectory{},
+		Supported: features.Registered(),
+		NodeID:    1, Directory: [16]byte{7}, Identity: usedDirectory{},
 		Endpoints: []image.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}},
 		FS:        vfs.NewMem(), Dir: "data/metadata", Raft: s.raft.Address, Current: s.current,
 		Random: rand.NewChaCha8([32]byte{1}), Log: zerolog.Nop(),

@@ -16,6 +16,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -79,7 +80,7 @@ func script(t testing.TB, m *Machine, requests ...any) []applier.Entry {
 }
 
 func born() []any {
-	return []any{controller.FormCluster{ClusterID: "c"}, controller.RegisterBroker{ID: 1, Directory: [16]byte{1},
+	return []any{controller.FormCluster{ClusterID: "c"}, controller.RegisterBroker{ID: 1, Directory: [16]byte{1}, Features: features.Registered(),
 		Endpoints: []image.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 9092}}}}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -54,7 +55,8 @@ func startNode(t *testing.T, seed uint64, fs *vfs.Mem) *node {
 		raftactor.HostSpec(raftactor.Config{WAL: walAddress, Janitor: n.janitor, Log: logger}),
 	)
 	n.options = Options{
-		NodeID: 1, Directory: [16]byte{7}, Identity: usedDirectory{},
+		Supported: features.Registered(),
+		NodeID:    1, Directory: [16]byte{7}, Identity: usedDirectory{},
 		Endpoints: []image.Endpoint{{Listener: "PLAINTEXT", Host: "localhost", Port: 9092}},
 		FS:        fs, Dir: "data/metadata", Raft: raft,
 		Current: n.current, Random: rand.NewChaCha8([32]byte{byte(seed)}), Log: logger,

@@ -335,7 +335,9 @@ func (p *pair) firstRecord(producer int64, from protocol.Offset) protocol.Offset
 // describe returns all that a table knows.
 func describe(t *partitionlog.Producers) string {
 	var all []string
-	t.Each(func(p partitionlog.ProducerState) { all = append(all, fmt.Sprintf("%+v", p)) })
+	t.Each(func(p *partitionlog.Producer) {
+		all = append(all, fmt.Sprint(p.ID, p.Epoch, p.LastSequence(), p.LastTimestamp, p.CoordinatorEpoch, p.TxnFirstOffset))
+	})
 	slices.Sort(all)
 	return fmt.Sprint(all)
 }

@@ -37,10 +37,17 @@ type EndTransaction struct {
 	partitionlog.TransactionMarker
 	Commit bool
 	Time   int64
-	// Expected makes the request fail with INVALID_TXN_STATE unless the producer is in this state, whatever its
-	// coordinator epoch. An operator's marker needs it: a producer that has written since the operator looked
+	// Expected makes the request fail with INVALID_TXN_STATE unless the producer has this state and the
+	// epoch of the marker. An operator's marker needs it: a producer that has written since the operator looked
 	// is alive, and the marker would end a part of its transaction. It is nil for a coordinator's marker.
-	Expected *partitionlog.ProducerState
+	Expected *ProducerState
+}
+
+// ProducerState is what an operator has seen of a producer (KIP-664).
+type ProducerState struct {
+	LastSequence     int32
+	LastTimestamp    int64
+	TransactionStart protocol.Offset
 }
 
 // EndedTransaction is the result of EndTransaction: the marker is committed at an offset, and its effects are

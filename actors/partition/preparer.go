@@ -67,7 +67,7 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 	case ExpireProducers:
 		return p.prepareExpireProducers(r)
 	case DescribeProducers:
-		return applier.Prepared{Answer: DescribedProducers{Producers: p.producers.Clone()}}
+		return applier.Prepared{Answer: DescribedProducers{Producers: new(p.producers.Clone())}}
 	case InitShares, WriteShares, ReadShares, DeleteShares:
 		return p.prepareShares(r)
 	case ChangeRemote:
@@ -116,7 +116,7 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 
 // admitProducer checks the batch of a producer that has none in this partition.
 func (p *Preparer) admitProducer(b batch.Batch) error {
-	if !partitionlog.Knows(p.producers, b.ProducerID()) {
+	if !p.producers.Knows(b.ProducerID()) {
 		if refusal := p.account.Admit(capacity.Producers, p.topic, capacity.ProducerBytes); refusal != nil {
 			p.unknownProducers.forget(b) // A later batch must not pass as the retry of the first one.
 			return refusal
@@ -173,7 +173,7 @@ func (p *Preparer) prepareEndTransaction(r EndTransaction) applier.Prepared {
 	if err := p.producers.CheckMarker(r.TransactionMarker); err != nil {
 		return refuse(err)
 	}
-	if r.Expected != nil && !p.hasProducer(*r.Expected) {
+	if r.Expected != nil && !p.hasProducer(&r) {
 		return refuse(protocol.Errorf(protocol.InvalidTxnState,
 			"the transaction of producer %d has ended or gone on", r.ProducerID))
 	}
@@ -194,13 +194,11 @@ func MarkerOf(r EndTransaction) batch.Batch {
 	}, batch.Marker(r.Commit, r.CoordinatorEpoch, r.Time))
 }
 
-// hasProducer reports whether a producer is in the expected state, apart from its coordinator epoch.
-func (p *Preparer) hasProducer(expected partitionlog.ProducerState) (found bool) {
-	p.producers.Each(func(state partitionlog.ProducerState) {
-		state.CoordinatorEpoch = expected.CoordinatorEpoch
-		found = found || state == expected
-	})
-	return found
+// hasProducer reports whether the producer of a marker is in the state that the marker expects.
+func (p *Preparer) hasProducer(m *EndTransaction) bool {
+	got := p.producers.Find(m.ProducerID)
+	return got != nil && got.Epoch == m.ProducerEpoch &&
+		*m.Expected == ProducerState{got.LastSequence(), got.LastTimestamp, got.TxnFirstOffset}
 }
 
 // prepareDeleteRecords checks the wanted log start against the tail. KIP-107 allows offsets up to the high

@@ -62,8 +62,8 @@ func configFile(t *testing.T, text string) string {
 func healthyCluster() admin.ClusterStatus {
 	return admin.ClusterStatus{
 		Nodes: []admin.NodeStatus{
-			{ID: 2, Alive: true, Registered: true, Kafka: "b:9092", Raft: "b:5001", Rack: "east", Leaders: 14, Replicas: 30},
-			{ID: 3, Alive: true, Registered: true, Kafka: "c:9092", Raft: "c:5001", Leaders: 16, Replicas: 30},
+			{ID: 2, State: admin.NodeActive, Alive: true, Registered: true, Kafka: "b:9092", Raft: "b:5001", Rack: "east", Leaders: 14, Replicas: 30},
+			{ID: 3, State: admin.NodeActive, Alive: true, Registered: true, Kafka: "c:9092", Raft: "c:5001", Leaders: 16, Replicas: 30},
 		},
 		Links: []admin.LinkStatus{{Node: 3, State: admin.LinkUp, Address: "c:5001", RTTMillis: 0.25, QueueBytes: 2048, Reconnects: 1}},
 	}

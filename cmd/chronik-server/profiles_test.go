@@ -10,9 +10,9 @@ import (
 )
 
 func TestProfileCommandsKeepAHandEditedFile(t *testing.T) {
-	const text = "\ufeff# Ours.\r\nuse = 'old' # for now\r\nprofile.inline = {server = 'i'}\r\n\r\n[profile.old]\r\nserver = [\r\n  'a', # first\r\n]\r\n" +
+	const text = "# Ours.\r\nuse = 'old' # for now\r\nprofile.inline = {server = 'i'}\r\n\r\n[profile.old]\r\nserver = [\r\n  'a', # first\r\n]\r\n" +
 		"password = '''\r\n[profile.new]\r\nhush'''\r\nadmin_url = 'https://ann:hush@a.example'\r\n# The end.\r\n\r\n"
-	file, link := configFile(t, text), filepath.Join(t.TempDir(), "link.toml")
+	file, link := configFile(t, "\ufeff"+text), filepath.Join(t.TempDir(), "link.toml")
 	if err := errors.Join(os.Symlink(file, link), os.Chmod(file, 0o644)); err != nil {
 		t.Fatal(err)
 	}

@@ -84,13 +84,10 @@ func TestCommandsBehindAProxyThatDropsHeaders(t *testing.T) {
 	}
 }
 
-func TestStatusPrintsTheProblemsOfOlderAndNewerNodes(t *testing.T) {
-	for _, body := range []string{
-		`{"problems": ["too hot"]}`,
-		`{"problems": ["too hot; cool it"], "alarms": [{"key": "heat", "text": "too hot", "advice": "cool it"}]}`,
-	} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, body) }))
-		shell{t: t}.run(exitFailed, "cluster status --admin-url "+server.URL, "! too hot\n", "1 problem\n")
-		server.Close()
-	}
+func TestStatusPrintsAlarmsThatTheCommandDoesNotKnow(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"problems": ["too hot; cool it"], "alarms": [{"key": "heat", "text": "too hot", "advice": "cool it"}]}`)
+	}))
+	defer server.Close()
+	shell{t: t}.run(exitFailed, "cluster status --admin-url "+server.URL, "! too hot\n", "1 problem\n")
 }

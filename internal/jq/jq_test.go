@@ -128,7 +128,7 @@ func TestRewritingKeepsTheMeaning(t *testing.T) {
 	for _, source := range []string{
 		`(1, 2) + (10, 20)`, `.id + 1, .id * 2, .id % 7, -.price, 7 / 2`, `"a,b" / ","`, `"ab" * 2`, `.tags - ["x"]`, `. * {customer: {a: 1}}`,
 		`.items[].sku`, `.id[]?`, `.items[][]?`, `.items[.customer.tier - 1].n`, `.items[]["sku"][1:]`, `.tags[-1], .tags[:1]`, `.id.a?`,
-		`"\(1, 2)-\(.tags)-\("a\(3, 4)")"`, `@base64 "a\(.id)b"`, `@uri "a b"`, `.tags | @csv, @json`, `{"a\(1)": 2, (.tags[]): 1, price}`,
+		`"\(1, 2)-\(.tags)-\("a\(3, 4)")"`, `@base64 "a\(.id)b"`, `@uri "a b"`, `{@uri "a\("b c")": 1}`, `.tags | @csv, @json`, `{"a\(1)": 2, (.tags[]): 1, price}`,
 		`."i\("d")"`, `.. | numbers`, `paths`, `paths(numbers)`, `path(.items[].n)`, `path(.. | select(. == 3))`, `path(getpath(["a", 0]))`,
 		`. as {customer: {$tier}, ("ta" + "gs"): [$a]} | $tier, $a`, `.tags[] as [$a] ?// $a | $a`, `reduce .items[] as $i (0; . + $i.n)`,
 		`foreach .tags[] as $t (""; . + $t; length)`, `label $out | .tags[] | ., break $out`, `try error({a: 1}) catch .a`, `.none // 3`,

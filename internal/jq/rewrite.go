@@ -106,29 +106,24 @@ func expandTerm(term *gojq.Term) error {
 			return errDigits
 		}
 	case gojq.TermTypeFormat:
-		format := func() *gojq.Query {
-			name := &gojq.Term{Type: gojq.TermTypeString, Str: &gojq.String{Str: term.Format[1:]}}
-			return call("format", &gojq.Query{Term: name})
-		}
-		if term.Str == nil {
-			term.Type, term.Func = gojq.TermTypeFunc, format().Term.Func
-			return nil
-		}
-		term.Type = gojq.TermTypeString
-		for i, part := range term.Str.Queries {
-			if part.Term.Str == nil {
-				term.Str.Queries[i] = &gojq.Query{Term: parenthesized(pipe(part, format()))}
-			}
-		}
+		term.Type, term.Func = gojq.TermTypeFunc, callFormat(term.Format).Term.Func
 	}
 	return nil
 }
 
-// expandInterpolation turns "a\(f)" into "\("a" + (f | tostring))".
+// callFormat turns @csv into format("csv").
+func callFormat(format string) *gojq.Query {
+	name := &gojq.Term{Type: gojq.TermTypeString, Str: &gojq.String{Str: format[1:]}}
+	return call("format", &gojq.Query{Term: name})
+}
+
+// expandInterpolation turns "a\(f)" into "\("a" + (f | tostring))". With a format, that replaces tostring.
 func expandInterpolation(text *gojq.String) {
 	var sum *gojq.Query
 	for _, part := range text.Queries {
-		if part.Term.Str == nil {
+		if part.Term.Str == nil && text.Format != "" {
+			part = pipe(part, callFormat(text.Format))
+		} else if part.Term.Str == nil {
 			part = pipe(part, call("tostring"))
 		}
 		if sum != nil {
@@ -137,7 +132,7 @@ func expandInterpolation(text *gojq.String) {
 		sum = part
 	}
 	if sum != nil {
-		text.Queries = []*gojq.Query{{Term: parenthesized(sum)}}
+		text.Format, text.Queries = "", []*gojq.Query{{Term: parenthesized(sum)}}
 	}
 }
 

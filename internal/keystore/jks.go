@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha1"
 	"errors"
+	"slices"
 	"unicode"
 
 	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
@@ -12,18 +13,22 @@ import (
 	"github.com/chronik-go/chronik/internal/bytereader"
 )
 
-const jksMagic = "\xfe\xed\xfe\xed"
+// A JKS store begins with jksMagic, and ends with the SHA-1 of its password, jksSalt and its content.
+const jksMagic, jksSalt = "\xfe\xed\xfe\xed", "Mighty Aphrodite"
 
 func fromJKS(content []byte, passwords Passwords, wanted selection) (text []byte, err error) {
 	if !lengthsFit(content) {
 		return nil, errors.New("the Java keystore is damaged or incomplete")
 	}
 	store := jks.New(jks.WithOrderedAliases())
-	// Only the final digest needs the password, and the entries are loaded before it is compared.
-	opens := withPassword(passwords.Store, func(password []byte) error {
+	if wanted != keysAndCertificates && passwords.Store == "" { // Java then does not verify the digest.
+		entries := content[:len(content)-sha1.Size]
+		digest := sha1.Sum(append([]byte(jksSalt), entries...))
+		content = slices.Concat(entries, digest[:])
+	}
+	if !withPassword(passwords.Store, func(password []byte) error {
 		return store.Load(bytes.NewReader(content), password)
-	})
-	if !opens && (wanted == keysAndCertificates || passwords.Store != "") {
+	}) {
 		return nil, errors.New("the password of the JKS store is missing or wrong, or the file is damaged")
 	}
 	for _, alias := range store.Aliases() {

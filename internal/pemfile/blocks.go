@@ -23,7 +23,7 @@ func (b block) damaged() bool { return b.der == nil && !b.encrypted }
 const begin = "-----BEGIN"
 
 var (
-	boundary = regexp.MustCompile(`-----(?i:BEGIN|END)\s[\w\s#.]{1,40}-----`)
+	boundary = regexp.MustCompile(`-----(?i:BEGIN|END)\s+[\w #.]{1,40}-----`)
 	notASCII = regexp.MustCompile(`[^[:ascii:]]`)
 	// Escaped line ends remain when a block is copied out of JSON or out of an environment variable.
 	escapedLineEnds = strings.NewReplacer(`\n`, "", `\r`, "")

@@ -86,8 +86,8 @@ func lz4Level(level int) lz4.CompressionLevel {
 	return lz4Levels[min(level, len(lz4Levels))-1]
 }
 
-// zstdEncoders pools encoders for each of the library's four levels, because a new encoder allocates
-// megabytes.
+// zstdEncoders pools encoders for each level, because a new encoder allocates megabytes. The library's
+// level above these is not used: one such encoder takes 100 MB.
 var zstdEncoders [zstd.SpeedBestCompression + 1]channelPool
 
 // compressZstd compresses data with an encoder that it uses exclusively. About one encoder per CPU is in use
@@ -95,7 +95,7 @@ var zstdEncoders [zstd.SpeedBestCompression + 1]channelPool
 func compressZstd(level int, data []byte) []byte {
 	speed := zstd.SpeedDefault
 	if level != 0 {
-		speed = zstd.EncoderLevelFromZstd(level)
+		speed = min(zstd.EncoderLevelFromZstd(level), zstd.SpeedBestCompression)
 	}
 	w, _ := zstdEncoders[speed].Get().(*zstd.Encoder)
 	if w == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog/internal/format"
+	"github.com/chronik-go/chronik/storage/partitionlog/internal/producers"
 )
 
 // Log is the log of one partition replica. Its methods belong to one owner, the applier, except View, which
@@ -48,11 +49,19 @@ type Log struct {
 // View returns the latest published view. It may be called from any goroutine.
 func (l *Log) View() *View { return l.view.Load() }
 
+// These are the types of the producer table that callers need.
+type (
+	Producers         = producers.Table
+	BatchMeta         = producers.Batch
+	TransactionMarker = producers.TransactionMarker
+	Producer          = producers.Producer
+)
+
 // Producers returns a copy of the producer table as of the last applied batch, for checking further batches.
 func (l *Log) Producers() *Producers {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return &Producers{l.producers.table.Clone()}
+	return new(l.producers.table.Clone())
 }
 
 // ExpireProducers drops the producers without an open transaction whose last record is older than before

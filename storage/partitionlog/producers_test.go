@@ -23,7 +23,7 @@ func sent(base protocol.Offset, id int64, epoch int16, sequence int32, n int) ba
 // The rules are those of Kafka's ProducerAppendInfo and ProducerStateEntry (KIP-98, KIP-360).
 func TestSequencesAreCheckedAsKafkaDoes(t *testing.T) {
 	const ok = protocol.None
-	table := NewProducers(100)
+	table := producers.New(100)
 	offset := protocol.Offset(0)
 	for i := range int32(7) { // sequences 0-1, 2-3, ... 12-13 at offsets 0, 2, ... 12
 		b := sent(offset, 1, 3, 2*i, 2)
@@ -85,16 +85,16 @@ func marker(base protocol.Offset, id int64, epoch int16, coordinator int32) batc
 }
 
 func TestMarkersEndTransactions(t *testing.T) {
-	table := NewProducers(100)
+	table := producers.New(100)
 	open := batch.Build(batch.Options{
 		BaseOffset: 5, Producer: &batch.Producer{ID: 1, Epoch: 2, Sequence: 0}, Transactional: true,
 	}, batch.Record{})
 	table.Update(open)
-	if p := table.table.Find(1); p.TxnFirstOffset != 5 {
+	if p := table.Find(1); p.TxnFirstOffset != 5 {
 		t.Fatalf("got %+v", p)
 	}
 	table.Update(marker(6, 1, 2, 44))
-	p := table.table.Find(1)
+	p := table.Find(1)
 	if p.TxnFirstOffset != noOffset || p.CoordinatorEpoch != 44 || p.LastTimestamp != 70 || p.Count != 1 {
 		t.Errorf("got %+v", p)
 	}
@@ -108,7 +108,7 @@ func TestMarkersEndTransactions(t *testing.T) {
 }
 
 func TestUpdatesAllocateNothing(t *testing.T) {
-	table := NewProducers(1000)
+	table := producers.New(1000)
 	b := sent(0, 1, 0, 0, 1)
 	table.Update(b)
 	if n := testing.AllocsPerRun(100, func() { table.Update(b); _, _ = table.Check(sent0) }); n > 0 {
@@ -119,19 +119,19 @@ func TestUpdatesAllocateNothing(t *testing.T) {
 var sent0 = sent(0, 77, 0, 0, 1)
 
 func TestSnapshotKeepsAllFiveBatches(t *testing.T) {
-	table := NewProducers(100)
+	table := producers.New(100)
 	for i := range int32(6) {
 		table.Update(sent(protocol.Offset(i), 4, 1, i, 1))
 	}
 	table.Update(sent(9, -7+8, 1, 0, 3))
-	parsed, err := producers.ParseSnapshot(producers.EncodeSnapshot(&table.table), 100)
+	parsed, err := producers.ParseSnapshot(producers.EncodeSnapshot(table), 100)
 	must(t, err)
-	back := &Producers{*parsed}
+	back := parsed
 	original, err := back.CheckSequence(4, 1, 1, 1)
 	if err != nil || original == nil || original.BaseOffset != 1 {
 		t.Errorf("got %v, %v", original, err)
 	}
-	if !bytes.Equal(producers.EncodeSnapshot(&back.table), producers.EncodeSnapshot(&table.table)) {
+	if !bytes.Equal(producers.EncodeSnapshot(back), producers.EncodeSnapshot(table)) {
 		t.Error("the table differs")
 	}
 }
@@ -153,7 +153,7 @@ func kafkaSnapshot() []byte {
 func TestKafkasSnapshotAnswersDuplicates(t *testing.T) {
 	table, err := producers.ParseSnapshot(kafkaSnapshot(), 10)
 	must(t, err)
-	original, err := (&Producers{*table}).CheckSequence(1, 2, 2, 3)
+	original, err := table.CheckSequence(1, 2, 2, 3)
 	if err != nil || original == nil || *original != (BatchMeta{3, 4, 3, 5}) {
 		t.Errorf("got %+v, %v", original, err)
 	}

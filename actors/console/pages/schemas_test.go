@@ -221,7 +221,7 @@ func TestAnExternalRegistry(t *testing.T) {
 		if page := b.shows(invoices, 200, "That is all."); strings.Count(page, ">4711<") != 3 {
 			t.Errorf("got %s, want three decoded records", page)
 		}
-		b.shows(invoices+"?value=471", 200, ">4711<", "older version", "!That is all.")
+		b.shows(invoices+"?value=471", 200, ">4711<", "does not use the same schema registry", "!That is all.")
 
 		without := c.browse(2)
 		without.shows("/schemas", 200, "--registry", "[admin.registry]")

@@ -120,7 +120,7 @@ func TestEventsTravel(t *testing.T) {
 		controller.AlterConfig{Group: "g", Changes: []controller.Change{{Name: "consumer.session.timeout.ms", Value: "50000"}}},
 		controller.CreateACLs{ACLs: []acl.Binding{readOrders}},
 		controller.AllocateProducerIDs{Broker: 1, Count: 5}, onBrokers("b", 1, 2), reassign("b", 0, 3, 4),
-		controller.RegisterBroker{ID: 3, Directory: [16]byte{44}, Raft: "x:1", Empty: true}, // with topics
+		controller.RegisterBroker{ID: 3, Features: features.Registered(), Directory: [16]byte{44}, Raft: "x:1", Empty: true}, // with topics
 		controller.ExpectBroker{ID: 9, Raft: "h:1"}, controller.UnregisterBroker{ID: 9},
 	} {
 		events = append(events, w.do(request))

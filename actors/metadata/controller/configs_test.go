@@ -179,8 +179,6 @@ func TestClientMetricsAreAltered(t *testing.T) {
 	set := func(name, value string) controller.AlterConfig {
 		return controller.AlterConfig{ClientMetrics: "watch", Changes: changes(controller.Change{Name: name, Value: value})}
 	}
-	w.refuses(set("interval.ms", "1000"), protocol.UnsupportedVersion, "Client metrics can be configured as soon as "+
-		"all brokers of the cluster run this version or a newer one.")
 	w.do(set("interval.ms", "1000"))
 	w.do(set("match", "client_id=a.*,client_software_name=b"))
 	for _, one := range []struct{ value, message string }{

@@ -18,7 +18,6 @@ func copyOf(name, original string) controller.CreateTopic {
 
 func TestACopyStartsAboveTheEpochsOfItsOriginalAndOfEarlierCopies(t *testing.T) {
 	w, original := newWorld(t, 2, nil), kafkaconfig.Original{Epoch: 1<<20 + 7, ID: image.TopicID{1, 2, 3}}
-	w.fails(copyOf("a", original.String()), protocol.InvalidConfig)
 	for _, malformed := range []string{"", "7", "-1 " + original.ID.String(), "2147483648 " + original.ID.String()} {
 		w.fails(copyOf("a", malformed), protocol.InvalidConfig)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -11,7 +12,7 @@ import (
 func TestBrokerOnAnotherDirectory(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	on := func(directory byte, empty bool) controller.RegisterBroker {
-		return controller.RegisterBroker{ID: 3, Directory: [16]byte{directory}, Empty: empty}
+		return controller.RegisterBroker{ID: 3, Features: features.Registered(), Directory: [16]byte{directory}, Empty: empty}
 	}
 	w.do(onBrokers("shared", 1, 2, 3))
 	w.do(onBrokers("alone", 3))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
@@ -47,7 +48,7 @@ func TestDiskIsReplaceableWhenTheOthersHaveEverything(t *testing.T) {
 			w := newWorld(t, 3, nil)
 			w.do(onBrokers("a", 1, 2, 3))
 			for _, disk := range one.disks {
-				w.do(controller.RegisterBroker{ID: disk, Directory: [16]byte{90, byte(disk)}, Empty: true})
+				w.do(controller.RegisterBroker{ID: disk, Features: features.Registered(), Directory: [16]byte{90, byte(disk)}, Empty: true})
 			}
 			i := controller.QuorumCheck{
 				Image: w.tail, Partition: w.tail.Topic("a").Partitions[0], States: one.heard,

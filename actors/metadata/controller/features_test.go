@@ -11,6 +11,7 @@ import (
 
 var ranges = features.Ranges{
 	features.MetadataVersion: {Min: 7, Max: 30}, features.TransactionVersion: {Max: 2}, features.GroupVersion: {Max: 1},
+	features.Format: features.Registered()[features.Format],
 }
 
 // featureWorld returns a cluster of two brokers that serve the ranges, finalized as given.
@@ -99,7 +100,7 @@ func TestFeaturesDependOnTheMetadataVersion(t *testing.T) {
 
 func TestFeaturesAreWhatEveryBrokerServes(t *testing.T) {
 	w := featureWorld(t, map[string]int32{features.MetadataVersion: 20})
-	older := features.Ranges{features.MetadataVersion: {Min: 7, Max: 25}, features.TransactionVersion: {Max: 1}}
+	older := features.Ranges{features.MetadataVersion: {Min: 7, Max: 25}, features.TransactionVersion: {Max: 1}, features.Format: ranges[features.Format]}
 	w.do(controller.RegisterBroker{ID: 2, Directory: [16]byte{2}, Features: older})
 	w.refuses(update(features.TransactionVersion, 2, features.UpgradeOnly), protocol.InvalidUpdateVersion,
 		"The update failed for all features since the following feature had an error: Invalid update version 2 "+

@@ -42,8 +42,8 @@ func TestDesiredStateSurvivesSnapshotsAndRegistrations(t *testing.T) {
 	w := newWorld(t, 4, nil)
 	w.do(onBrokers("a", 1, 2, 3))
 	drain := controller.Drain{Broker: 1, FewerReplicas: true, ForceAfter: time.Second}
-	w.do(drain)
 	w.drain(drain)
+	w.do(drain)
 	w.do(controller.SetAutomaticMoves{})
 	w.do(controller.Rebalance{KeepManual: true})
 	restored, err := image.FromSnapshot(w.tail.Snapshot())

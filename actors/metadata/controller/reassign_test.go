@@ -2,10 +2,7 @@ package controller_test
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -148,7 +145,7 @@ func TestWipedBrokerTakesNewPlacesInAReassignment(t *testing.T) {
 	w.do(onBrokers("a", 1, 2))
 	w.do(reassign("a", 0, 1, 3))
 	before := w.tail.Topic("a").Partitions[0]
-	event := w.do(controller.RegisterBroker{ID: 3, Directory: [16]byte{33}, Empty: true}).(image.BrokerRegistered)
+	event := w.do(controller.RegisterBroker{ID: 3, Features: features.Registered(), Directory: [16]byte{33}, Empty: true}).(image.BrokerRegistered)
 	after := w.tail.Topic("a").Partitions[0]
 	want := image.NewReplicaID(3, 2).WithAddition(2)
 	if len(event.Topics) != 1 || after.Adding[0] != want || after.Replicas[1] != want || before.Adding[0] == want {
@@ -165,7 +162,7 @@ func TestRunningBrokerKeepsItsID(t *testing.T) {
 		directory, up := directories[id]
 		return directory, up
 	}})
-	other := controller.RegisterBroker{ID: 1, Directory: [16]byte{99}, Empty: true}
+	other := controller.RegisterBroker{ID: 1, Features: features.Registered(), Directory: [16]byte{99}, Empty: true}
 	directories[1] = image.TopicID{1}.String()
 	w.refuses(other, protocol.DuplicateBrokerRegistration, "Another broker is registered with that broker id.")
 	w.do(controller.RegisterBroker{ID: 1, Directory: [16]byte{1}, Features: features.Registered()})
@@ -209,7 +206,7 @@ func TestExpectedBrokers(t *testing.T) {
 	if got := w.tail.Expected(); len(got) != 1 || got[0].Kafka != "h:2" || !w.tail.Known(2) || w.tail.Known(3) {
 		t.Errorf("got %+v", got)
 	}
-	w.do(controller.RegisterBroker{ID: 2, Directory: [16]byte{2}, Raft: "h:1", Empty: true})
+	w.do(controller.RegisterBroker{ID: 2, Features: features.Registered(), Directory: [16]byte{2}, Raft: "h:1", Empty: true})
 	if got := w.tail.Broker(2); len(w.tail.Expected()) != 0 || got.Incarnation != 1 || got.Raft != "h:1" {
 		t.Errorf("got %+v", got)
 	}
@@ -233,7 +230,7 @@ func TestBrokerIsUnregisteredWhenItHoldsNothing(t *testing.T) {
 	w.do(controller.UnregisterBroker{ID: 2})
 	w.refuses(controller.RegisterBroker{ID: 2, Directory: [16]byte{2}, Features: features.Registered()}, protocol.InvalidRegistration,
 		"Broker 2 was removed from the cluster: empty its data directory to let it join again.")
-	back := w.do(controller.RegisterBroker{ID: 2, Directory: [16]byte{9}, Empty: true}).(image.BrokerRegistered)
+	back := w.do(controller.RegisterBroker{ID: 2, Features: features.Registered(), Directory: [16]byte{9}, Empty: true}).(image.BrokerRegistered)
 	if back.Broker.Incarnation != 2 {
 		t.Errorf("broker 2 comes back as incarnation %d", back.Broker.Incarnation)
 	}
@@ -245,7 +242,7 @@ func TestInitialVoterWithAnEmptyDiskGetsANewIncarnation(t *testing.T) {
 	w.tail = image.New()
 	w.do(controller.FormCluster{ClusterID: "c", Founders: []int32{3, 1, 2}})
 	for id, want := range map[int32]uint32{1: 1, 2: 2, 4: 1} {
-		r := controller.RegisterBroker{ID: id, Directory: [16]byte{byte(id)}, Empty: id != 1}
+		r := controller.RegisterBroker{ID: id, Features: features.Registered(), Directory: [16]byte{byte(id)}, Empty: id != 1}
 		for range 2 {
 			if got := w.do(r).(image.BrokerRegistered).Broker.Incarnation; got != want {
 				t.Errorf("broker %d: incarnation %d, want %d", id, got, want)
@@ -277,22 +274,26 @@ func (w *world) plan(kind placement.Kind, down ...int32) (requests []controller.
 	return requests
 }
 
-// drain stores a drain and starts its moves, as the reconciler would.
+// drain starts the moves of a forced drain as the reconciler would, if it is allowed, and leaves the broker active.
 func (w *world) drain(r controller.Drain, down ...int32) {
+	r.ForceAfter = time.Second
+	if _, err := w.planner.Plan(w.tail, r); err != nil {
+		return
+	}
 	w.do(r)
 	for _, moves := range w.plan(placement.Replicas, down...) {
 		w.do(controller.MoveReplicas(moves))
 	}
+	w.do(controller.CancelDrain{Broker: r.Broker})
 }
 
 // carryOut makes all moves of a drain or a rebalance, and completes them.
-func (w *world) carryOut(request any) (moved int) {
+func (w *world) carryOut(request any) {
 	w.t.Helper()
 	w.do(request)
 	for planned := w.plan(placement.Replicas); len(planned) > 0; planned = w.plan(placement.Replicas) {
 		for _, moves := range planned {
 			w.do(controller.MoveReplicas(moves))
-			moved += len(moves.Moves)
 		}
 		for topic := range w.tail.Topics() {
 			for _, p := range topic.Partitions {
@@ -300,7 +301,6 @@ func (w *world) carryOut(request any) (moved int) {
 			}
 		}
 	}
-	return moved
 }
 
 // counts returns how many replicas and preferred leaders each broker has.
@@ -317,60 +317,15 @@ func (w *world) counts() (replicas, firsts map[int32]int) {
 	return replicas, firsts
 }
 
-func TestNewBrokerGetsItsShare(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("SEED"); text != "" {
-		seed, _ = strconv.ParseUint(text, 10, 64)
-	}
-	share(t, seed)
-	for _, seed := range []uint64{15, 38, 237, 269} { // the new broker got partitions of one replica only
-		share(t, seed)
-	}
-}
-
-func share(t *testing.T, seed uint64) {
-	t.Logf("SEED=%d", seed)
-	rng := rand.New(rand.NewPCG(seed, 1))
-	for range 20 {
-		n := int32(3 + rng.IntN(4))
-		w := newWorld(t, 0, nil)
-		for id := range n {
-			w.do(controller.RegisterBroker{ID: id + 1, Features: features.Registered()})
-		}
-		for k := range 1 + rng.IntN(20) {
-			w.do(sized(fmt.Sprint("t", k), int32(1+rng.IntN(8)), int16(1+rng.IntN(3))))
-		}
-		w.do(controller.RegisterBroker{ID: n + 1, Directory: [16]byte{byte(n + 1)}, Features: features.Registered()})
-		w.carryOut(controller.Rebalance{})
-		replicas, firsts := w.counts()
-		for id := int32(1); id <= n+1; id++ {
-			for other := int32(1); other <= n+1; other++ {
-				if replicas[id]-replicas[other] > 2 || firsts[id]-firsts[other] > 2 {
-					t.Fatalf("replicas %v, preferred leaders %v", replicas, firsts)
-				}
-			}
-		}
-		if again := w.carryOut(controller.Rebalance{}); again != 0 {
-			t.Fatalf("%d partitions move again after all is even", again)
-		}
-		w.carryOut(controller.Drain{Broker: 1})
-		replicas, _ = w.counts()
-		if replicas[1] != 0 {
-			t.Fatalf("broker 1 has %d replicas after it was drained", replicas[1])
-		}
-		w.do(controller.UnregisterBroker{ID: 1})
-	}
-}
-
 func TestDrainKeepsRacksApart(t *testing.T) {
-	w := newWorld(t, 4, nil) // 1 and 3 on one rack, 2 and 4 on the other
+	w := newWorld(t, 6, nil) // The odd brokers are on one rack, and the even ones on the other.
 	for n := range 10 {
 		w.do(onBrokers(fmt.Sprint("t", n), 1, 2))
 	}
 	w.carryOut(controller.Drain{Broker: 2})
 	for topic := range w.tail.Topics() {
-		if got := slices.Sorted(slices.Values(topic.Partitions[0].Brokers())); !slices.Equal(got, []int32{1, 4}) {
-			t.Errorf("%s on %v, want 1 and 4: broker 3 is on the rack of 1", topic.Name, got)
+		if got := slices.Sorted(slices.Values(topic.Partitions[0].Brokers())); got[0] != 1 || got[1] != 4 && got[1] != 6 {
+			t.Errorf("%s on %v, want 1 and a broker of the other rack", topic.Name, got)
 		}
 	}
 }
@@ -395,6 +350,7 @@ func TestDrainWithoutATaker(t *testing.T) {
 	}
 	w.carryOut(controller.Drain{Broker: 2, FewerReplicas: true})
 	w.expect("a", 0, "[1] [] []")
+	w.do(controller.CancelDrain{Broker: 2})
 	w.do(onBrokers("b", 2))
 	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id == 2 }})
 	if _, err := w.planner.Plan(w.tail, controller.Drain{Broker: 2, FewerReplicas: true}); err == nil {

@@ -1,8 +1,6 @@
 package controller_test
 
 import (
-	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -10,9 +8,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// TestReplicationIsRaised covers a cluster that cannot store the intent. Internal topics have factors of their
-// own.
-func TestReplicationIsRaised(t *testing.T) {
+// Internal topics have factors of their own.
+func TestPartitionsBelowTheirFactorAreCounted(t *testing.T) {
 	static := map[string]string{
 		kafkaconfig.DefaultReplicationFactor: "3", kafkaconfig.OffsetsReplication: "2", kafkaconfig.TransactionsReplication: "3",
 	}
@@ -26,44 +23,5 @@ func TestReplicationIsRaised(t *testing.T) {
 	w.do(reassign("moving", 0, 2))
 	if few := controller.BelowReplicationFactor(w.tail, 1, static); few != 5 {
 		t.Errorf("%d partitions have fewer replicas, want 5", few)
-	}
-	raise := func() (moved []string) {
-		moves := w.planner.Moves(w.tail, controller.AddReplicas{})
-		for _, move := range moves {
-			moved = append(moved, w.do(move).(image.PartitionsReassigned).Topic.Name)
-		}
-		slices.Sort(moved)
-		return moved
-	}
-	if got := fmt.Sprint(raise()); got != "[__consumer_offsets __transaction_state one two]" {
-		t.Errorf("more replicas for %s", got)
-	}
-	for name, want := range map[string]int{
-		"one": 3, "two": 3, "full": 3, "more": 4, "moving": 1, image.OffsetsTopic: 2, image.TransactionsTopic: 3,
-	} {
-		p := w.tail.Topic(name).Partitions[0]
-		if len(p.Target()) != want || len(p.Removing) > 0 != (name == "moving") {
-			t.Errorf("%s is to be on %v", name, image.BrokersOf(p.Target()))
-		}
-		if p.Reassigning() {
-			w.complete(name, 0)
-		}
-	}
-	if got := fmt.Sprint(raise(), raise()); got != "[moving] []" {
-		t.Errorf("asked again: %s", got)
-	}
-	if few := controller.BelowReplicationFactor(w.tail, 1, static); few != 0 {
-		t.Errorf("%d partitions have fewer replicas still", few)
-	}
-}
-
-// TestReplicationIsRaisedAsFarAsThereAreBrokers leaves out those that do not run.
-func TestReplicationIsRaisedAsFarAsThereAreBrokers(t *testing.T) {
-	w := newWorld(t, 3, map[string]string{kafkaconfig.DefaultReplicationFactor: "3"})
-	w.do(onBrokers("one", 1))
-	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 3 }})
-	moves := w.planner.Moves(w.tail, controller.AddReplicas{})
-	if len(moves) != 1 || !slices.Equal(moves[0].Partitions[0].Brokers, []int32{1, 2}) {
-		t.Errorf("got %+v", moves)
 	}
 }

@@ -22,7 +22,7 @@ func TestPartitionsOutliveLostBrokers(t *testing.T) {
 		want   string
 	}{
 		{"the only replica", []int32{2}, nil, []int32{2}, "[{a 0 []}]", "[1] [] []"},
-		{"one of two", []int32{1, 2}, nil, []int32{2}, "[{a 0 [1]}]", "[1 4] [4] []"},
+		{"one of two", []int32{1, 2}, nil, []int32{2}, "[{a 0 [1]}]", "[1 3] [3] []"},
 		{"one of three", []int32{1, 2, 3}, nil, []int32{2}, "[]", "[1 4 3 2] [4] [2]"},
 		{"the second of three", []int32{1, 2, 3}, func(w *world) { w.lose(2) }, []int32{2, 3},
 			"[]", "[1 4 5 3 2] [4 5] [3 2]"}, // the first one has been replaced
@@ -81,7 +81,7 @@ func (w *world) quorumCheck(dead ...int32) controller.QuorumCheck {
 func TestOnlyACertainLossNeedsNobodysWord(t *testing.T) {
 	newDisk := func(id int32) func(*world) {
 		return func(w *world) {
-			w.do(controller.RegisterBroker{ID: id, Directory: [16]byte{90, byte(id)}, Empty: true})
+			w.do(controller.RegisterBroker{ID: id, Features: features.Registered(), Directory: [16]byte{90, byte(id)}, Empty: true})
 		}
 	}
 	for _, one := range []struct {

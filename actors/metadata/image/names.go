@@ -11,7 +11,6 @@ import (
 const (
 	OffsetsTopic      = systemtopics.Offsets
 	TransactionsTopic = systemtopics.Transactions
-	ShareStateTopic   = systemtopics.ShareState
 	AuditTopic        = systemtopics.Audit
 	// MetadataTopic is the name of Kafka's metadata log. It is not a topic here, and the name cannot be used.
 	MetadataTopic = "__cluster_metadata"

@@ -172,7 +172,7 @@ func TestAMarkedChangeIsRelayedWithItsBodyAndCaller(t *testing.T) {
 		{"7", "secret", "hello", 200, "7 {192.0.2.1 } hello"},
 		{"8", "", "hello", 401, APIKeyHeader},
 		{"8", "secret", strings.Repeat("x", changeBytes+1), 400, "too large"},
-		{"9", "secret", "hello", 502, "node 9 runs an older version"},
+		{"9", "secret", "hello", 502, "node 9 does not answer: changes are not passed on"},
 	} {
 		r, w := httptest.NewRequest("POST", "/admin/echo?node="+test.node, strings.NewReader(test.body)), httptest.NewRecorder()
 		r.Header.Set(APIKeyHeader, test.key)

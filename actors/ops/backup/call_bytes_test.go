@@ -11,7 +11,7 @@ import (
 
 func TestCallsKeepTheirBytes(t *testing.T) {
 	linktest.Golden(t, healthMethod, 10, link.None{}, "",
-		nodeHealth{Newest: "b"}, `{"Newest":"b","Problems":null,"Topics":"","Damaged":null}`)
+		nodeHealth{Newest: "b"}, `{"Newest":"b","Problems":null,"Damaged":null}`)
 	const log = `{"Error":"","Group":0,"Epoch":0,"Start":0,"Stable":0,"Untiered":0,"Bytes":0,"Uploads":null,` +
 		`"Compacted":0,"Mapped":0,"Purged":0}`
 	linktest.Golden(t, jobs.ChunksMethod, 10, chunks.Request{}, "{}", chunks.Response{BucketError: "e"},

@@ -188,8 +188,8 @@ func TestCrashesOfBothActorsCostNothing(t *testing.T) {
 	tiered(t, func(w *world) {
 		crashes := []kit.Fault{
 			{Path: "broker/tier", Message: "tier.ended"}, {Path: "broker/tier", Message: "tier.ownershipChecked"},
-			{Path: "broker/tier", Message: "tier.tick"}, {Path: "broker/recall", Message: "recall.ended"},
-			{Path: "broker/recall", Message: "*Recall"},
+			{Path: "broker/tier", Message: "tier.tick"}, {Path: "broker/recall", Message: "remotefetch.ended"},
+			{Path: "broker/recall", Message: "*RemoteFetch"},
 		}
 		for _, point := range []kit.Point{kit.Before, kit.Middle, kit.After} {
 			for _, crash := range crashes {

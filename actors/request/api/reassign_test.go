@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
@@ -222,7 +223,7 @@ func TestBrokerIsUnregisteredWhenItHoldsNothing(t *testing.T) {
 		want   protocol.Code
 	}{{9, protocol.BrokerIDNotRegistered}, {2, protocol.InvalidRequest}, {3, protocol.None}} {
 		if test.broker == 3 {
-			if _, err := c.change(controller.RegisterBroker{ID: 3, Directory: [16]byte{3}}); err != nil {
+			if _, err := c.change(controller.RegisterBroker{ID: 3, Directory: [16]byte{3}, Features: features.Registered()}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -254,7 +255,7 @@ func TestQuorumIsDescribed(t *testing.T) {
 	versions(t, kmsg.DescribeQuorum, func(t *testing.T, version int16) {
 		c := newCluster(t, nil)
 		if _, err := c.change(controller.RegisterBroker{
-			ID: 2, Directory: [16]byte{15: 2}, Raft: "peer2:5002", // which does not speak Kafka's protocol
+			ID: 2, Directory: [16]byte{15: 2}, Features: features.Registered(), Raft: "peer2:5002", // which does not speak Kafka's protocol
 			Endpoints: []image.Endpoint{{Listener: "PLAINTEXT", Host: "host2", Port: 9092}},
 		}); err != nil {
 			t.Fatal(err)

@@ -14,9 +14,9 @@ import (
 )
 
 // errOlderNode refuses a new cluster in which clients that keep running through the move would lose records.
-var errOlderNode = errors.New("the new cluster is no Chronik, runs an older version, or has a node that has " +
-	"yet to join. It would reuse the producer ids and leader epochs of the source, or keep too few replicas. " +
-	"Nothing was copied")
+var errOlderNode = errors.New("the new cluster is no Chronik, runs an older version, or has a node that " +
+	"has yet to join. It would reuse the producer ids and leader epochs of the source, or keep too few " +
+	"replicas. Nothing was copied")
 
 // checkCopies makes sure that the cluster can create a topic as a copy, and hold it. All its nodes then also
 // give out producer ids that no other cluster has.

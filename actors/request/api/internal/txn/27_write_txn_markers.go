@@ -35,9 +35,9 @@ func WriteTxnMarkers(env *request.Env, client request.Client, r *protocol.Reques
 	for i := range body.Markers {
 		ending := endTransactionOf(&body.Markers[i], now)
 		if conditional {
-			ending.Expected = &partitionlog.ProducerState{
-				ID: ending.ProducerID, Epoch: ending.ProducerEpoch, LastSequence: condition.LastSequence,
-				LastTimestamp: condition.LastTimestamp, TransactionStart: protocol.Offset(condition.FirstOffset),
+			ending.Expected = &partition.ProducerState{
+				LastSequence: condition.LastSequence, LastTimestamp: condition.LastTimestamp,
+				TransactionStart: protocol.Offset(condition.FirstOffset),
 			}
 		}
 		for _, topic := range body.Markers[i].Topics {

@@ -81,11 +81,11 @@ func describedPartition(index int32, item *common.Proposal, invalid string,
 	if !is || item.Code != protocol.None {
 		return answer
 	}
-	described.Producers.Each(func(state partitionlog.ProducerState) {
+	described.Producers.Each(func(state *partitionlog.Producer) {
 		one := kmsg.NewDescribeProducersResponseTopicPartitionActiveProducer()
 		one.ProducerID, one.ProducerEpoch = state.ID, int32(state.Epoch)
-		one.LastSequence, one.LastTimestamp = state.LastSequence, state.LastTimestamp
-		one.CurrentTxnStartOffset = int64(state.TransactionStart)
+		one.LastSequence, one.LastTimestamp = state.LastSequence(), state.LastTimestamp
+		one.CurrentTxnStartOffset = int64(state.TxnFirstOffset)
 		one.CoordinatorEpoch = state.CoordinatorEpoch
 		answer.ActiveProducers = append(answer.ActiveProducers, one)
 	})
