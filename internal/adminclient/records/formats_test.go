@@ -143,6 +143,14 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 	}
 }
 
+func TestNestedJSONIsCompacted(t *testing.T) {
+	for _, value := range []string{`{"a":[1,"b c"]}`, `{ "a":[1,"b c"]}`, `{"a"  :[1,"b c"]}`, `{"a":[1 ,"b c"]}`, "{\"a\":[1,\"b c\"\t]}", `{"a":[1,"b c"]} `} {
+		if all, err := parseAll(asJSON, `{"key":"k","value": `+value+`}`); err != nil || summarize(all) != `k={"a":[1,"b c"]}` {
+			t.Errorf("%s: got %q, %v", value, summarize(all), err)
+		}
+	}
+}
+
 func TestNestedJSONKeepsItsEscapes(t *testing.T) {
 	all, err := parseAll(asJSON, `{"key":"\ufffd","value":{"a":"\ud83d"}}`)
 	if want := "\ufffd" + `={"a":"\ud83d"}`; err != nil || summarize(all) != want {

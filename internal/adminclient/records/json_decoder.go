@@ -10,6 +10,7 @@ import (
 	"io"
 	"regexp"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/go-faster/jx"
@@ -22,9 +23,8 @@ type decoder struct {
 	err    error  // The first error.
 	block  []byte // Keys and values are appended to it, so that many records share one allocation.
 
-	source         []byte
-	verbatim       [][]byte // The parts of the source whose escapes are not decoded.
-	hasReplacement bool     // A string has U+FFFD.
+	source   []byte
+	verbatim [][]byte // The parts of the source whose escapes are not decoded.
 }
 
 // blockBytes is the capacity of decoder.block, unless a record needs more.
@@ -39,13 +39,15 @@ func (d *decoder) decode(source []byte, read func()) error {
 		d.block = make([]byte, 0, max(blockBytes, len(source)))
 	}
 	d.tokens.ResetBytes(source)
-	d.source, d.verbatim, d.err, d.hasReplacement = source, d.verbatim[:0], nil, false
+	d.source, d.verbatim, d.err = source, d.verbatim[:0], nil
+	start := len(d.block)
 	switch read(); {
 	case d.err != nil:
 		return d.err
 	case d.tokens.Skip() != io.EOF:
 		return errTrailing
-	case d.hasReplacement && halfPairs(source) > halfPairs(bytes.Join(d.verbatim, nil)):
+	case bytes.IndexByte(source, '\\') >= 0 && bytes.Contains(d.block[start:], []byte("\ufffd")) &&
+		halfPairs(source) > halfPairs(bytes.Join(d.verbatim, nil)):
 		return errors.New(`a \u escape is half a surrogate pair: bytes that are no text belong in value_base64`)
 	}
 	return nil
@@ -115,14 +117,28 @@ func (d *decoder) text() text {
 		d.value()
 		return text{given: true}
 	case jx.String:
-		content := d.keep(d.tokens.StrAppend(free))
-		d.hasReplacement = d.hasReplacement || bytes.Contains(content.bytes, []byte("\ufffd"))
-		return content
+		return d.keep(d.tokens.StrAppend(free))
 	default:
+		source := d.value()
+		if d.err != nil || isCompact(source) {
+			return d.keep(append(free, source...), nil)
+		}
 		compact := bytes.NewBuffer(free)
-		err := json.Compact(compact, d.value())
+		err := json.Compact(compact, source)
 		return d.keep(compact.Bytes(), err)
 	}
+}
+
+// isCompact reports whether valid JSON surely has no white space between its tokens, where it would follow or
+// precede punctuation. json.Compact takes a sixth of the time of a whole write.
+func isCompact(source []byte) bool {
+	isEdge := func(i int) bool { return i < 0 || i == len(source) || strings.IndexByte("{}[],:", source[i]) >= 0 }
+	for i, c := range source {
+		if c < ' ' || c == ' ' && (isEdge(i-1) || isEdge(i+1)) {
+			return false
+		}
+	}
+	return true
 }
 
 func (d *decoder) encoded() encoded {
@@ -244,8 +260,7 @@ func (d *decoder) header() (one header) {
 func (d *decoder) headersByName() (all headers) {
 	nameBytes := 0
 	d.object(func(name []byte) {
-		d.hasReplacement = d.hasReplacement || bytes.Contains(name, []byte("\ufffd"))
-		key := text{given: true, bytes: append([]byte{}, name...)}
+		key := d.keep(append(d.block[len(d.block):], name...), nil)
 		add := func() {
 			if nameBytes += len(name); nameBytes > maxRecordBytes { // Each value repeats the name.
 				d.fail(errTooLong)
