@@ -26,6 +26,7 @@ type jsonInput struct {
 	borrow   bool   // A record is valid only until the next is read.
 	rest     []byte // The unread part of the current line.
 	inArray  bool
+	last     kgo.Record // It is reused with borrow.
 }
 
 func newJSONInput(in *input, encoders Encoders) *jsonInput {
@@ -105,10 +106,10 @@ func (j *jsonInput) record() (*kgo.Record, error) {
 }
 
 func (j *jsonInput) parse(object []byte) (*kgo.Record, error) {
-	if j.borrow {
-		j.decoder.block = j.decoder.block[:0]
-	}
 	var one toolLine
+	if j.borrow {
+		j.decoder.block, one.reused = j.decoder.block[:0], &j.last
+	}
 	if err := j.decoder.decode(object, func() { j.decoder.line(&one) }); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,8 @@ type line struct {
 	Headers                headers
 	Key, Value             text
 	KeyBase64, ValueBase64 encoded
+
+	reused *kgo.Record // If it is not nil, record fills it in.
 }
 
 // toolLine adds the fields that kcat -J, rpk topic consume and AppendDecodedLine print.
@@ -60,7 +62,10 @@ func (l *toolLine) record() (*kgo.Record, error) {
 }
 
 func (l *line) record() (record *kgo.Record, err error) {
-	record = &kgo.Record{Topic: string(l.Topic.bytes), Partition: anyPartition}
+	if record = l.reused; record == nil {
+		record = new(kgo.Record)
+	}
+	*record = kgo.Record{Topic: string(l.Topic.bytes), Partition: anyPartition}
 	if l.Partition.given {
 		if l.Partition.value < 0 || l.Partition.value > math.MaxInt32 {
 			return nil, fmt.Errorf("there is no partition %d", l.Partition.value)
