@@ -183,6 +183,7 @@ type Status struct {
 	Drops                    uint64 // Raft messages and notices that were not sent
 	Connects                 uint64 // how often the link came up
 	BytesSent, BytesReceived uint64
+	Build                    string // of the peer, while the link is up
 	LastError                string // why it was down last, "" if it never was
 }
 
@@ -301,7 +302,7 @@ func (p *peer) status() Status {
 	s.Address, _ = p.address.Load().(string)
 	s.LastError, _ = p.lastError.Load().(string)
 	if session := p.session.Load(); session != nil {
-		s.QueueBytes = session.waiting()
+		s.QueueBytes, s.Build = session.waiting(), session.hello.Build
 	}
 	return s
 }

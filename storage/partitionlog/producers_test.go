@@ -154,7 +154,7 @@ func TestKafkasSnapshotAnswersDuplicates(t *testing.T) {
 	table, err := producers.ParseSnapshot(kafkaSnapshot(), 10)
 	must(t, err)
 	original, err := table.CheckSequence(1, 2, 2, 3)
-	if err != nil || original == nil || *original != (BatchMeta{3, 4, 3, 5}) {
+	if err != nil || original == nil || *original != (BatchMeta{BaseOffset: 3, LastOffset: 4, LastSequence: 3, Timestamp: 5}) {
 		t.Errorf("got %+v, %v", original, err)
 	}
 }

@@ -177,7 +177,7 @@ func (d *diagnosis) findUnreachableNodes() {
 func (a *absence) advice() string {
 	advice := "start it, or open its Raft port to the other nodes"
 	if a.fault {
-		advice = "compare the peer settings and certificates of these nodes"
+		advice = "compare the releases, peer settings and certificates of these nodes"
 	}
 	switch {
 	case a.State == NodeMaintenance && !a.Restarting:

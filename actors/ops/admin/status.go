@@ -196,6 +196,7 @@ type LinkStatus struct {
 	Drops      uint64  `json:"drops"`      // messages that did not fit the queue
 	Reconnects uint64  `json:"reconnects"` // since this node started
 	Error      string  `json:"error,omitempty"`
+	Build      string  `json:"build,omitempty"` // of the other node, while the link is up
 }
 
 // LinkUp is the state of a link that works.

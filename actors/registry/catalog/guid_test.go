@@ -12,8 +12,8 @@ import (
 func TestAGUIDIsTheHashThatConfluentComputes(t *testing.T) {
 	for fields, hashed := range map[string]string{
 		``: ``,
-		`,"references":[{"name":"N","subject":"t","version":258}]`: "Nt\x00\x00\x01\x02",
-		`,"metadata":{},"ruleSet":{}`:                              "\x01\x01",
+		`,"references":[{"name":"N","subject":"t","version":258}]`:                                         "Nt\x00\x00\x01\x02",
+		`,"metadata":{},"ruleSet":{}`:                                                                      "\x01\x01",
 		`,"metadata":{"tags":{"b":["y","x"],"a":[]},"properties":{"～":"1","😀":"2"},"sensitive":["s","r"]}`: "\x01abxy😀2～1rs",
 		`,"ruleSet":{"enableAt":"CLIENT","domainRules":[{"name":"d","type":"CEL","tags":["u","t"],"params":{"k":"v"},` +
 			`"expr":"e","onFailure":"DLQ","disabled":true}],"migrationRules":[{"name":"m","doc":"x","kind":"CONDITION",` +

@@ -160,14 +160,14 @@ func printLinks(out *show.Printer, s *admin.Status) {
 	if len(s.Links) == 0 {
 		return
 	}
-	table := out.Table("LINK TO", "STATE", "ADDRESS", "ROUND TRIP", "QUEUED", "DROPPED", "RECONNECTS")
+	table := out.Table("LINK TO", "STATE", "ADDRESS", "ROUND TRIP", "QUEUED", "DROPPED", "RECONNECTS", "BUILD")
 	for _, link := range s.Links {
 		trip, state := "-", show.Marked(link.State, out.Bad)
 		if link.State == admin.LinkUp {
 			trip, state = fmt.Sprintf("%.2f ms", link.RTTMillis), show.Marked(link.State, nil)
 		}
 		table.Row(fmt.Sprint(link.Node), state, orDash(link.Address), show.Right(trip),
-			show.Right(show.Bytes(link.QueueBytes)), link.Drops, link.Reconnects)
+			show.Right(show.Bytes(link.QueueBytes)), link.Drops, link.Reconnects, orDash(link.Build))
 	}
 	end(out, table)
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // parseAll parses an input that arrives byte by byte.
@@ -140,6 +142,15 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 		if _, err := parseAll(c.write, c.input); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%.80q: got %v, want %q", c.input, err, c.want)
 		}
+	}
+}
+
+func TestUTF16WithoutAMarkIsRefusedInAnyScript(t *testing.T) {
+	w := asCSV
+	w.Input = strings.NewReader("8\x04<\x04O\x04\r\x00\n\x00")
+	_, err := w.records(&target{partitions: 1, maxMessageBytes: 1000}, func(string, ...any) {}, false)()
+	if !errors.Is(err, textfile.ErrZeroByte) {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -116,7 +116,7 @@ func (i *input) chunk() ([]byte, error) {
 // decode must precede the first read. After an empty line it does not wait for a user to type another.
 func (i *input) decode() error {
 	i.in = bufio.NewReaderSize(textfile.NewReader(i.in), buffered)
-	if i.textOnly && string(i.peek(1)) != "\n" && bytes.IndexByte(i.peek(2), 0) >= 0 {
+	if i.textOnly && string(i.peek(1)) != "\n" && bytes.IndexByte(i.peek(max(2, i.in.Buffered())), 0) >= 0 {
 		return textfile.ErrZeroByte
 	}
 	return nil

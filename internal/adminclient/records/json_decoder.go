@@ -132,7 +132,9 @@ func (d *decoder) text() text {
 // isCompact reports whether valid JSON surely has no white space between its tokens, where it would follow or
 // precede punctuation. json.Compact takes a sixth of the time of a whole write.
 func isCompact(source []byte) bool {
-	isEdge := func(i int) bool { return i < 0 || i == len(source) || strings.IndexByte("{}[],:", source[i]) >= 0 }
+	isEdge := func(i int) bool {
+		return i < 0 || i == len(source) || strings.IndexByte("{}[],:", source[i]) >= 0
+	}
 	for i, c := range source {
 		if c < ' ' || c == ' ' && (isEdge(i-1) || isEdge(i+1)) {
 			return false

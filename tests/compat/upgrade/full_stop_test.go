@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
@@ -62,6 +63,14 @@ func stopAndUpgrade(t *testing.T, release string) {
 	c.AwaitInSync(node.Deadline, loadedTopics...)
 	await(c, loads)
 	verifyLoads(t, c, loads)
+	c.Until(node.Deadline, "the builds of the peers", func(context.Context) error {
+		output, _ := first.Command("cluster", "status", "--json")
+		var status admin.Status
+		if err := json.Unmarshal([]byte(output), &status); err != nil || len(status.Links) != 2 || status.Links[0].Build == "" {
+			return fmt.Errorf("got %s", output)
+		}
+		return nil
+	})
 }
 
 // TestAFormatIsRaisedWhenItIsNeeded takes the real program of a release that lacks the feature, which has to

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/disks"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
@@ -162,7 +163,8 @@ func (l *incarnation) metadataSpec(raft kit.Address) (kit.Spec, error) {
 		random[i] = byte(l.Random().Uint32())
 	}
 	return metadata.Spec(metadata.Options{
-		NodeID: nodeID, Directory: id, ClusterID: l.storage.Dir.ClusterID(),
+		Supported: features.Registered(),
+		NodeID:    nodeID, Directory: id, ClusterID: l.storage.Dir.ClusterID(),
 		Endpoints: []image.Endpoint{{Listener: "kafka", Host: "localhost", Port: 9092}},
 		FS:        l.fs, Dir: l.storage.Dir.Path("metadata"), Raft: raft,
 		Identity: l.storage.Dir, Current: l.current, Random: rand.NewChaCha8(random), Log: zerolog.Nop(),

@@ -143,7 +143,7 @@ func (r *Reporter) links() []admin.LinkStatus {
 	}
 	for _, peer := range r.Peers.States() {
 		s := admin.LinkStatus{
-			Node: peer.Node, State: string(peer.Phase), Address: peer.Address,
+			Node: peer.Node, State: string(peer.Phase), Address: peer.Address, Build: peer.Build,
 			RTTMillis: float64(peer.RTT.Microseconds()) / 1000, QueueBytes: peer.QueueBytes, Drops: peer.Drops,
 			Reconnects: max(peer.Connects, 1) - 1, Error: admin.ExplainLinkError(peer.LastError),
 		}
