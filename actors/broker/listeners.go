@@ -129,7 +129,7 @@ func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
 	configs := r.configs()
 	return listener.Spec(listener.Options{
 		Config: l.conn, Address: address, Paused: true, IsOpen: r.listeners.accepting.Load,
-		MaxConnections: r.budgets.sockets, MaxPerHost: r.budgets.sockets, Sockets: r.security.sockets,
+		MaxConnections: r.budgets.sockets, Sockets: r.security.sockets,
 		PerHost: quotas.PerHost(func() (standard int, overrides string) {
 			now := configs()
 			return int(now.BrokerInt(kafka.MaxPerHost)), now.BrokerValue(kafka.MaxPerHostOverrides)

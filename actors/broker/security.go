@@ -116,7 +116,7 @@ func (s *security) newAuthenticator(listenerName string, mechanisms []string) *l
 		Secret: func() []byte { return s.view.current.Image().Secret() },
 		Queue:  s.authQueue,
 
-		CurrentReauthenticate: s.maxSession,
+		Reauthenticate: s.maxSession,
 	})
 }
 

@@ -41,12 +41,10 @@ type SystemConfig struct {
 	// HangAfter is the handling time above which an actor with a HangPolicy hangs. Zero disables the policies.
 	// A Dispatcher must then not run turns inside Schedule.
 	HangAfter time.Duration
-	// ShutdownTimeout is how long Shutdown waits for the actors to stop. The default is 30 s.
-	ShutdownTimeout time.Duration
 }
 
 const (
-	defaultShutdownTimeout = 30 * time.Second
+	shutdownTimeout = 30 * time.Second
 	// deadLetterPause is the lifetime of the throttling goroutine that protoactor starts for a dead letter.
 	// Even a harmless Stop for a child that has just terminated starts one, and Shutdown waits for it.
 	deadLetterPause = time.Nanosecond
@@ -54,27 +52,26 @@ const (
 
 // System is a set of actors with one clock, one dispatcher and one log. Nothing is shared between systems.
 type System struct {
-	actors          *actor.ActorSystem
-	owned           bool
-	log             zerolog.Logger
-	sampled         zerolog.Logger // rate-limited, for dead letters
-	metrics         *metrics
-	clock           Clock
-	dispatcher      Dispatcher
-	handoffs        *workerTable // nil if there are none
-	onFailure       func(who Address, reason any)
-	hooks           *hooks // nil without Trace and Faults
-	watchdog        *watchdog
-	progressClock   Clock
-	hangAfter       time.Duration
-	fencing         sync.Mutex // is held while a cell is taken from its turn
-	fencedTurns     atomic.Int32
-	diskSlow        atomic.Bool
-	failures        failureList
-	shutdownTimeout time.Duration
-	spawned         atomic.Uint64
-	closing         atomic.Bool
-	topLevel        topLevel
+	actors        *actor.ActorSystem
+	owned         bool
+	log           zerolog.Logger
+	sampled       zerolog.Logger // rate-limited, for dead letters
+	metrics       *metrics
+	clock         Clock
+	dispatcher    Dispatcher
+	handoffs      *workerTable // nil if there are none
+	onFailure     func(who Address, reason any)
+	hooks         *hooks // nil without Trace and Faults
+	watchdog      *watchdog
+	progressClock Clock
+	hangAfter     time.Duration
+	fencing       sync.Mutex // is held while a cell is taken from its turn
+	fencedTurns   atomic.Int32
+	diskSlow      atomic.Bool
+	failures      failureList
+	spawned       atomic.Uint64
+	closing       atomic.Bool
+	topLevel      topLevel
 	// spawners pools *spawner. It is a pointer, because the runtime retains a pool for a while and must not
 	// retain the System with it.
 	spawners *sync.Pool
@@ -101,7 +98,7 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 	s := &System{
 		actors: actors, log: config.Logger, metrics: newMetrics(config.Metrics), clock: config.Clock,
 		dispatcher: config.Dispatcher, onFailure: config.OnFailure, hooks: newHooks(&config),
-		shutdownTimeout: config.ShutdownTimeout, hangAfter: config.HangAfter,
+		hangAfter: config.HangAfter,
 	}
 	if config.Name != "" {
 		s.log = s.log.With().Str("system", config.Name).Logger()
@@ -121,9 +118,6 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 		}
 	} else if s.watchdog = newWatchdog(s, own, 0); s.watchdog != nil {
 		s.dispatcher = watchedDispatcher{s.dispatcher, own}
-	}
-	if s.shutdownTimeout == 0 {
-		s.shutdownTimeout = defaultShutdownTimeout
 	}
 	s.spawners = &sync.Pool{New: func() any { return newSpawner() }}
 	s.topLevel.spawner = newSpawner(actor.WithGuardian(guardian{s}))
@@ -171,10 +165,10 @@ func (s *System) StopAndWait(ctx context.Context, a Address) error {
 }
 
 // Shutdown stops the top-level actors in reverse order of spawning, and waits for each. Actors that have not
-// stopped within SystemConfig.ShutdownTimeout are logged and abandoned.
+// stopped within shutdownTimeout are logged and abandoned.
 func (s *System) Shutdown() {
 	s.closing.Store(true)
-	ctx, cancel := context.WithTimeout(context.Background(), s.shutdownTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
 	cells := s.topLevel.all()
 	for _, c := range slices.Backward(cells) {
@@ -183,7 +177,7 @@ func (s *System) Shutdown() {
 		select {
 		case <-c.done():
 		case <-ctx.Done():
-			s.log.Error().Str("actor", c.path()).Dur("waited", s.shutdownTimeout).Msg("actor did not stop in time")
+			s.log.Error().Str("actor", c.path()).Dur("waited", shutdownTimeout).Msg("actor did not stop in time")
 		}
 	}
 	if workers, ok := s.dispatcher.(*workers); ok {

@@ -43,12 +43,9 @@ type Options struct {
 	// New creates one.
 	Queue *Queue
 
-	// Reauthenticate is the maximum lifetime of a SASL session (connections.max.reauth.ms, KIP-368). Zero
-	// means no limit.
-	Reauthenticate time.Duration
-
-	// CurrentReauthenticate, if it is not nil, is called at each login, and replaces Reauthenticate.
-	CurrentReauthenticate func() time.Duration
+	// Reauthenticate returns the maximum lifetime of a SASL session (connections.max.reauth.ms, KIP-368). It is
+	// called at each login. Nil and zero mean no limit.
+	Reauthenticate func() time.Duration
 }
 
 // Token is a delegation token (KIP-48). A client that authenticates with it acts as its owner.
@@ -84,8 +81,8 @@ func New(o Options) *Authenticator {
 	if o.Queue == nil {
 		o.Queue = NewQueue()
 	}
-	if o.CurrentReauthenticate == nil {
-		o.CurrentReauthenticate = func() time.Duration { return o.Reauthenticate }
+	if o.Reauthenticate == nil {
+		o.Reauthenticate = func() time.Duration { return 0 }
 	}
 	return &Authenticator{options: o, decoys: newDecoys(o.Secret), credentialCache: newCredentialCache()}
 }

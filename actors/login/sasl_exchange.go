@@ -61,7 +61,7 @@ func (x *Exchange) Step(ctx context.Context, message []byte) (reply []byte, who 
 	if x.done && x.validity == nil {
 		x.validity = fixedValidity(who.Until)
 	}
-	if longest := x.authenticator.options.CurrentReauthenticate(); who != nil && longest > 0 {
+	if longest := x.authenticator.options.Reauthenticate(); who != nil && longest > 0 {
 		end := time.Now().Add(longest)
 		if who.Until.IsZero() || end.Before(who.Until) {
 			who.Until = end

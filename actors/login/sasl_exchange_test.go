@@ -10,8 +10,8 @@ func TestEachLoginGetsTheCurrentSessionLimit(t *testing.T) {
 	accounts.add(t, "ann", "hush")
 	var limit time.Duration
 	authenticator := New(Options{
-		Mechanisms: Known(), Find: accounts.find, Reauthenticate: time.Second,
-		CurrentReauthenticate: func() time.Duration { return limit },
+		Mechanisms: Known(), Find: accounts.find,
+		Reauthenticate: func() time.Duration { return limit },
 	})
 	for _, limit = range []time.Duration{time.Hour, 0, time.Minute} {
 		before := time.Now()

@@ -205,7 +205,7 @@ func TestReauthenticationCapsALogin(t *testing.T) {
 		here.add(t, "ann", "secret", users.SHA256)
 		soon := time.Now().Add(time.Second)
 		here.addToken(t, "id-1", "aG1hYw==", "User:ann", soon)
-		authenticator := New(Options{Mechanisms: Known(), Find: here.find, Token: here.token, Reauthenticate: time.Minute})
+		authenticator := New(Options{Mechanisms: Known(), Find: here.find, Token: here.token, Reauthenticate: func() time.Duration { return time.Minute }})
 		before := time.Now()
 		who, err := talk(t, authenticator, scramClients("ann", "secret", false)[0])
 		if err != nil || who.Until.Before(before.Add(time.Minute)) || who.Until.After(time.Now().Add(time.Minute)) {

@@ -40,7 +40,7 @@ func (p *pendingAppend) finish(err error) {
 	if !p.done {
 		p.done = true
 		p.timer.Stop()
-		p.ReplyTo.Tell(Appended{Token: p.Token, Err: err})
+		p.ReplyTo.Tell(Appended{Err: err})
 	}
 }
 
@@ -54,7 +54,7 @@ func (p *pendingAppend) fail(err error) {
 
 func (a *Actor) onAppend(c *kit.Context, m Append) {
 	if len(m.Records) == 0 {
-		m.ReplyTo.Tell(Appended{Token: m.Token})
+		m.ReplyTo.Tell(Appended{})
 		return
 	}
 	records, now := make([]batch.Record, len(m.Records)), c.Now().UnixMilli()

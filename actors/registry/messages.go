@@ -38,15 +38,13 @@ type Snapshot struct {
 // exactly once with Synced, within RequestTimeout.
 type Sync struct {
 	ReplyTo kit.Address
-	Token   uint64
 }
 
 // Refuse implements kit.Request.
-func (m Sync) Refuse(err error) { m.ReplyTo.Tell(Synced{Token: m.Token, Err: err}) }
+func (m Sync) Refuse(err error) { m.ReplyTo.Tell(Synced{Err: err}) }
 
 // Synced answers Sync. The snapshot is set if Err is nil.
 type Synced struct {
-	Token uint64
 	Snapshot
 	Err error
 }
@@ -62,17 +60,15 @@ type Append struct {
 	IDFloor schema.ID // of the snapshot's catalog; if it has changed, the Append ends with ErrConflict
 	Records []catalog.Record
 	ReplyTo kit.Address
-	Token   uint64
 }
 
 // Refuse implements kit.Request.
-func (m Append) Refuse(err error) { m.ReplyTo.Tell(Appended{Token: m.Token, Err: err}) }
+func (m Append) Refuse(err error) { m.ReplyTo.Tell(Appended{Err: err}) }
 
 // Appended answers Append. If Err is nil, the records are committed and are in this node's snapshot. The
 // outcome is open if Err wraps ErrOutcomeUnknown or kit.ErrStopped. After other errors nothing was appended.
 type Appended struct {
-	Token uint64
-	Err   error
+	Err error
 }
 
 // IsReply implements kit.Reply.

@@ -21,7 +21,7 @@ func (p *pendingSync) finish(snapshot Snapshot, err error) {
 	if !p.done {
 		p.done = true
 		p.timer.Stop()
-		p.ReplyTo.Tell(Synced{Token: p.Token, Snapshot: snapshot, Err: err})
+		p.ReplyTo.Tell(Synced{Snapshot: snapshot, Err: err})
 	}
 }
 

@@ -10,9 +10,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Region is a chunk of a segment that can be sent as it is. Read hands it out with one reference: its
-// files stay open, whatever retention does, until Release was called once for Read and once for every
-// Retain. A region of length 0 has no file and needs no Release.
+// Region is a chunk of a segment that can be sent as it is. Its files stay open, whatever retention does,
+// until Release is called. A region of length 0 has no file and needs no Release.
 //
 // It begins with a whole batch. It may end in the middle of one, as Kafka's fetch responses do; a caller that
 // sends less than all of it may reduce Length.
@@ -33,15 +32,7 @@ type Region struct {
 	maxBytes int
 }
 
-// Retain adds a reference.
-func (r Region) Retain() {
-	if r.handle != nil && !r.handle.Retain() {
-		panic("BUG: got a retain of a released region, want one that is held")
-	}
-	r.readers.add(r.from, 1)
-}
-
-// Release gives up one reference.
+// Release gives up the files of the region.
 func (r Region) Release() {
 	if r.handle != nil {
 		r.handle.Release()

@@ -136,8 +136,6 @@ func TestRegionIsAReader(t *testing.T) {
 	l := fiveSegments(t, newMem(t))
 	r, err := l.View().Read(0, 1<<20, true)
 	must(t, err)
-	r.Retain()
-	r.Release()
 	defer r.Release()
 	all, err := io.ReadAll(io.NewSectionReader(r, 0, r.Length))
 	if err != nil || len(wholeBatches(all)) != 2 {

@@ -17,7 +17,7 @@ import (
 
 // serveSessions starts a server whose logins last so long.
 func serveSessions(t *testing.T, log io.Writer, lifetime time.Duration) *server {
-	return serveLogins(t, conn.Settings{}, log, func(o *login.Options) { o.Reauthenticate = lifetime })
+	return serveLogins(t, conn.Settings{}, log, func(o *login.Options) { o.Reauthenticate = func() time.Duration { return lifetime } })
 }
 
 // mayWrite reports whether the client may write into the topic that only ann may write into.

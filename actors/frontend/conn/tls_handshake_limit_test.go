@@ -50,7 +50,7 @@ func (s *serverSocket) SetLinger(seconds int) error {
 }
 
 func newTLSFixture(t *testing.T) *tlsFixture {
-	auth := login.New(login.Options{Mechanisms: login.Known(), Find: people(t), Reauthenticate: time.Hour})
+	auth := login.New(login.Options{Mechanisms: login.Known(), Find: people(t), Reauthenticate: func() time.Duration { return time.Hour }})
 	return &tlsFixture{t: t, town: newAuthority(t), auth: auth, registry: prometheus.NewRegistry()}
 }
 

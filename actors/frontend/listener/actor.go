@@ -18,7 +18,6 @@ import (
 // Defaults of Options.
 const (
 	DefaultMaxConnections = 20_000
-	DefaultMaxPerHost     = 20_000
 )
 
 // Options configure a listener.
@@ -26,8 +25,7 @@ type Options struct {
 	Config         conn.ListenerConfig // the listener's name, TLS and SASL
 	Address        string              // host:port; port 0 takes a free one
 	MaxConnections int                 // further connections are closed at once; 0: DefaultMaxConnections
-	MaxPerHost     int                 // the limit for each client address; 0: DefaultMaxPerHost
-	// PerHost, if set, returns the connection limit of a client address, and overrides MaxPerHost.
+	// PerHost, if set, returns the connection limit of a client address.
 	PerHost func(host string) int
 	// Sockets counts the open connections. Listeners that share it share the limits. If it is nil, the
 	// listener counts alone.
@@ -78,11 +76,8 @@ func Spec(options Options) kit.Spec {
 	if options.Listen == nil {
 		options.Listen = (&net.ListenConfig{KeepAliveConfig: keepAlive}).Listen
 	}
-	if options.MaxPerHost <= 0 {
-		options.MaxPerHost = DefaultMaxPerHost
-	}
-	if most := options.MaxPerHost; options.PerHost == nil {
-		options.PerHost = func(string) int { return most }
+	if options.PerHost == nil {
+		options.PerHost = func(string) int { return options.MaxConnections }
 	}
 	if options.Sockets == nil {
 		options.Sockets = new(Sockets)

@@ -93,7 +93,7 @@ func (l *lines) Write(line []byte) (int, error) {
 // TestWhoIsTurnedAwayComesAgain: some clients take the end of a stream that has brought nothing for another
 // protocol, and give up. People find one line for all of them.
 func TestWhoIsTurnedAwayComesAgain(t *testing.T) {
-	for name, o := range map[string]Options{"in all": {MaxConnections: 1}, "of one host": {MaxPerHost: 1}} {
+	for name, o := range map[string]Options{"in all": {MaxConnections: 1}, "of one host": {PerHost: func(string) int { return 1 }}} {
 		t.Run(name, func(t *testing.T) {
 			var logged lines
 			o.Log = zerolog.New(&logged).Level(zerolog.WarnLevel)
@@ -115,7 +115,7 @@ func TestWhoIsTurnedAwayComesAgain(t *testing.T) {
 }
 
 func TestTooManyConnectionsAreClosedAtOnce(t *testing.T) {
-	for name, o := range map[string]Options{"in all": {MaxConnections: 3}, "of one host": {MaxPerHost: 3}} {
+	for name, o := range map[string]Options{"in all": {MaxConnections: 3}, "of one host": {PerHost: func(string) int { return 3 }}} {
 		t.Run(name, func(t *testing.T) {
 			bound, _, _ := listen(t, o)
 			var clients []net.Conn

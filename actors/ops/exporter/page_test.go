@@ -96,7 +96,7 @@ func (w *world) commit(group, topic string, offset int64, partitions ...int32) {
 			Classic: classic.Settings{MaxSize: 10}, Image: w.Env.Image, Retention: func() time.Duration { return time.Hour },
 		},
 	}))
-	w.groups.AddGroup(listing, actor)
+	w.groups.ActivateGroup(listing, actor, nil)
 	w.Eventually(func() bool { return listing.Load() != nil })
 }
 
@@ -137,7 +137,7 @@ func TestGroupsAreShownWithTheirLag(t *testing.T) {
 		w.commit("readers", "orders", 2, 0, 1)
 		hangs := new(atomic.Pointer[groupactor.Summary])
 		hangs.Store(&groupactor.Summary{Group: "hangs", State: "Stable", Members: 4})
-		w.groups.AddGroup(hangs, kit.AddressFor("hangs", func(any) {}))
+		w.groups.ActivateGroup(hangs, kit.AddressFor("hangs", func(any) {}), nil)
 		began := time.Now()
 		got := w.scrape()
 		if took := time.Since(began); took > queryTimeout {
@@ -223,10 +223,10 @@ func TestAScraperThatGoesTakesNothingFromOthers(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		goes := new(atomic.Pointer[groupactor.Summary])
 		goes.Store(&groupactor.Summary{Group: "another", State: "Stable"})
-		w.groups.AddGroup(goes, kit.AddressFor("another", func(m any) {
+		w.groups.ActivateGroup(goes, kit.AddressFor("another", func(m any) {
 			cancel()
 			m.(groupactor.ReadOffsets).Refuse(kit.ErrStopped)
-		}))
+		}), nil)
 		if err := w.page.Write(ctx, io.Discard); err != nil {
 			t.Fatal(err)
 		}

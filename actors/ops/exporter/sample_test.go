@@ -31,10 +31,10 @@ func TestASampleHasAllPartitionsAndReadsNoDisk(t *testing.T) {
 		}})
 		listing := new(atomic.Pointer[groupactor.Summary])
 		listing.Store(&groupactor.Summary{Group: "share", Type: "share"})
-		w.groups.AddGroup(listing, kit.AddressFor("share", func(m any) {
+		w.groups.ActivateGroup(listing, kit.AddressFor("share", func(m any) {
 			asked := m.(groupactor.ReadOffsets)
 			asked.ReplyTo.Tell(groupactor.OffsetsRead{Token: asked.Token, Topics: []string{"orders", "none", "orders"}})
-		}))
+		}), nil)
 		synctest.Wait()
 		disk.readTime.Store(int64(time.Millisecond))
 		began := time.Now()

@@ -30,7 +30,6 @@ type localReplica struct {
 
 // survey asks all other replicas of a partition one question.
 type survey struct {
-	asked   request
 	token   uint64 // of the first call; the others follow it
 	begun   time.Time
 	answers []answer
@@ -92,7 +91,7 @@ func (a *actor) nextSurvey(c *kit.Context) {
 
 // ask begins a survey. decide gets an answer or an error for each other replica.
 func (a *actor) ask(c *kit.Context, r request, rest []byte, decide func(*kit.Context, []answer)) {
-	s := &survey{asked: r, token: a.surveys.lastToken + 1, begun: c.Now(), decide: decide}
+	s := &survey{token: a.surveys.lastToken + 1, begun: c.Now(), decide: decide}
 	for _, node := range a.otherReplicas(r.Topic, r.Partition) {
 		a.surveys.lastToken++
 		if s.answers = append(s.answers, answer{node: node, err: errNoAnswer}); a.options.Peers.Alive(node) {

@@ -125,7 +125,7 @@ func TestRecordsAreSpelledAsConfluentSpellsThem(t *testing.T) {
 	p := newTopic(t)
 	p.register(propose(`:.eu:a<"é>`, `"int"`))
 	p.purge(`:.eu:a<"é>`)
-	records, err := p.Snapshot().SetConfig("", Config{Level: schema.Full})
+	records, err := p.Snapshot().UpdateConfig("", Config{Level: schema.Full}, nil)
 	p.must(records, nil, err)
 	records, err = p.Snapshot().SetMode("s", ReadOnly, false)
 	p.must(records, nil, err)

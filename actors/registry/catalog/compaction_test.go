@@ -45,7 +45,7 @@ func randomChange(random *rand.Rand, c *Catalog) (records []Record) {
 	case 4:
 		records, _ = c.SetMode(subject, pick(random, Import, ReadWrite), true)
 	case 5:
-		records, _ = c.SetConfig(pick(random, subject, ""), Config{Normalize: &permanent})
+		records, _ = c.UpdateConfig(pick(random, subject, ""), Config{Normalize: &permanent}, nil)
 	case 6:
 		records, _ = c.DeleteConfig(subject)
 		records = pick(random, records, c.ClearMode(subject, false), c.ClearMode("", true))

@@ -109,12 +109,7 @@ func (c *Catalog) Aliases(prefix string) map[string][]string {
 	return aliases
 }
 
-// SetConfig changes the fields that are set in update.
-func (c *Catalog) SetConfig(subject string, update Config) ([]Record, error) {
-	return c.UpdateConfig(subject, update, nil)
-}
-
-// UpdateConfig is SetConfig, and also unsets the fields whose JSON names are in cleared.
+// UpdateConfig changes the fields that are set in update, and unsets those whose JSON names are in cleared.
 func (c *Catalog) UpdateConfig(subject string, update Config, cleared []string) ([]Record, error) {
 	if !isValidName(subject) {
 		return nil, invalidSubject(subject)

@@ -75,14 +75,6 @@ func (c *Catalog) SetMode(subject string, mode Mode, force bool) ([]Record, erro
 	return c.withRepairs(key{kind: kindMode, subject: subject}.record(modeValue{subject, mode})), nil
 }
 
-// DeleteMode removes the mode of a subject, and fails if it has none.
-func (c *Catalog) DeleteMode(subject string) ([]Record, error) {
-	if _, found := c.modes.get(subject); !found && subject != "" {
-		return nil, subjectNotFound(subject)
-	}
-	return c.ClearMode(subject, false), nil
-}
-
 // ClearMode removes the mode of a subject, if it has one. For a context, recursive also removes the modes of
 // its subjects.
 func (c *Catalog) ClearMode(subject string, recursive bool) (records []Record) {

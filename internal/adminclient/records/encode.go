@@ -13,7 +13,6 @@ import (
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
 	"github.com/chronik-go/chronik/internal/show"
-	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Encoders convert the keys and values of an input from JSON. A nil encoder leaves the bytes as they are.
@@ -47,7 +46,6 @@ func encode(encoder *serde.Encoder, data []byte) ([]byte, error) {
 	if _, _, hasHeader := schema.SplitHeader(data); hasHeader || !utf8.Valid(data) {
 		return nil, errors.New("it is not JSON in UTF-8; data that is already encoded needs no subject")
 	}
-	data = textfile.TrimMark(data) // Concatenated files have several.
 	encoded, err := encoder.Encode(data)
 	if err == nil {
 		return encoded, nil

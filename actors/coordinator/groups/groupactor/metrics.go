@@ -41,12 +41,7 @@ func (m *Metrics) rebalanced(protocol string) {
 	}
 }
 
-// AddGroup includes a group, with the address of its actor, in the metrics.
-func (m *Metrics) AddGroup(listing *atomic.Pointer[Summary], group kit.Address) {
-	m.ActivateGroup(listing, group, nil)
-}
-
-// ActivateGroup is AddGroup for a group that has been idle, unless idle is nil.
+// ActivateGroup includes a group, with the address of its actor, in the metrics. It replaces idle, or nil.
 func (m *Metrics) ActivateGroup(listing *atomic.Pointer[Summary], group kit.Address, idle *Idle) {
 	m.locked(func(s *groupCollector) {
 		s.active[listing] = &Source{Actor: group}

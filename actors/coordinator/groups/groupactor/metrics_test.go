@@ -42,9 +42,9 @@ func TestGroupsAreCountedByWhatTheyPublish(t *testing.T) {
 	var one, two, silent atomic.Pointer[Summary]
 	one.Store(&Summary{Group: "a", Type: "classic", State: "Stable", Members: 2})
 	two.Store(&Summary{Group: "b", Type: "consumer", State: "Empty"})
-	m.AddGroup(&one, kit.Address{})
-	m.AddGroup(&two, kit.Address{})
-	m.AddGroup(&silent, kit.Address{})
+	m.ActivateGroup(&one, kit.Address{}, nil)
+	m.ActivateGroup(&two, kit.Address{}, nil)
+	m.ActivateGroup(&silent, kit.Address{}, nil)
 	two.Store(&Summary{Group: "b", Type: "consumer", State: "Stable", Members: 3})
 	m.rebalanced("consumer")
 	want := map[string]float64{

@@ -220,7 +220,6 @@ func reset(value string) string {
 type Share struct {
 	Session, Heartbeat, Interval time.Duration
 	MaxSize                      int           // members
-	MaxSessions                  int           // of all groups on the broker
 	Lock                         time.Duration // duration of an acquisition lock
 	Deliveries                   int16         // delivery count limit
 	Locks                        int           // limit on record locks per share-partition
@@ -241,8 +240,8 @@ func ShareOf(i *image.Image, broker int32, own map[string]string) Share {
 	start, _ := parseStart(l.groupValue(ShareReset)) // it was checked when it was set
 	return Share{
 		Session: millis(ShareSession), Heartbeat: millis(ShareHeartbeat), Interval: millis(ShareInterval),
-		MaxSize: int(l.BrokerInt(ShareMaxSize)), MaxSessions: int(l.BrokerInt(ShareMaxSessions)),
-		Lock: millis(ShareLock), Deliveries: int16(l.groupInt(ShareDeliveries)),
+		MaxSize: int(l.BrokerInt(ShareMaxSize)),
+		Lock:    millis(ShareLock), Deliveries: int16(l.groupInt(ShareDeliveries)),
 		Locks: int(l.groupInt(ShareLocks)), Start: start, Committed: is(ShareIsolation, "read_committed"),
 		Renewals:    is(ShareRenewals, "true"),
 		DeadLetters: l.groupValue(ShareDeadLetters), Copies: is(ShareCopies, "true"),

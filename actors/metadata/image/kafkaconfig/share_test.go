@@ -21,7 +21,7 @@ func TestShareGroupsHaveTheValuesOfTheNearestLayer(t *testing.T) {
 	}
 	want := Share{
 		Session: 45 * time.Second, Heartbeat: 5 * time.Second, Interval: time.Second, MaxSize: 200,
-		MaxSessions: 2000, Lock: 30 * time.Second, Deliveries: 5, Locks: 2000, Renewals: true,
+		Lock: 30 * time.Second, Deliveries: 5, Locks: 2000, Renewals: true,
 	}
 	if got := ShareOf(i, 1, i.GroupConfigs("g")); got != want {
 		t.Fatalf("got %+v, want %+v", got, want)
