@@ -26,7 +26,7 @@ func TestDifferentSettingsAreNamedAndDelayNoRestart(t *testing.T) {
 					c.Peers = append(c.Peers, config.Peer{ID: id, Kafka: fmt.Sprintf("node%d:9092", id), Raft: fmt.Sprintf("node%d:5001", id)})
 				}
 				c.NodeID, c.Bind.Raft, c.Bind.Metrics, c.Admin.APIKey = int32(i+1), host+":5001", host+":10001", "the key"
-				c.Access.ACLs, c.Access.SuperUsers = true, "User:a;User:b"
+				c.Access.ACLs, c.Access.SuperUsers, c.Admin.RequireLogin = true, "User:a;User:b", false
 				c.Listeners = []config.Listener{{Name: "safe", Bind: host + ":9094", SASL: []string{config.ScramSHA256}}}
 				change(c)
 			})}
@@ -50,7 +50,7 @@ func TestDifferentSettingsAreNamedAndDelayNoRestart(t *testing.T) {
 			{"", `automatic_moves is "on" on node 3, and the cluster applies ""`, func(c *config.Config) { c.Reconciler.AutomaticMoves = "Yes" }},
 			{"", "reconciler.repair_after", func(c *config.Config) { c.Reconciler.RepairAfter = time.Minute }},
 			{"node 3 gets no leaders", "sasl of listener safe", func(c *config.Config) { c.Listeners[0].SASL[0] = config.ScramSHA512 }},
-			{"", "", func(c *config.Config) { c.Access.DisconnectRevoked = true }}, // The others inherit it.
+			{"", "", func(c *config.Config) { c.Topics.ProtectAll = true }}, // The others inherit it.
 			{"", "", func(c *config.Config) { c.Access.SuperUsers = "User:b; User:a;User:b" }},
 		} {
 			nodes[2].stop()
@@ -74,6 +74,7 @@ func TestAClusterThatAdmitsNobodyWarns(t *testing.T) {
 			var log bytes.Buffer
 			n := startNodeOn(t, memoryDisk(), memnet.New(), func(o *Options) {
 				o.Log, o.Config.Bind.Kafka, o.Config.Access.FirstUser = zerolog.New(zerolog.SyncWriter(&log)), config.Off, first
+				o.Config.Admin.RequireLogin = false
 				o.Config.Listeners = []config.Listener{{Name: "safe", Bind: "127.0.0.1:0", SASL: []string{config.ScramSHA256}}}
 			})
 			warnings := fmt.Sprint(n.status(bounded(t)).Warnings)

@@ -138,6 +138,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	}
 	r.report.IssuerProblems = r.security.issuerProblems
 	common := admin.Access{Env: r.shared.Env, Starting: r.report.IsStarting}
+	common.ProxyHosts = r.options.Config.Admin.ProxyHosts()
 	isNew := r.storage.home.Dir.ClusterID() == ""
 	if err := r.security.prepareAdminAccess(common, r.peers != nil, isNew); err != nil {
 		return err

@@ -314,6 +314,7 @@ func (s *security) newRegistryAccess(common admin.Access) (*access.Control, erro
 		needsCertificate := state.HasLogins() && state.Config.Registry.TLS.Clients == config.CertificatesRequired
 		access.Logins, access.Closed = logins(state), state.Closed(policy.RegistryPort)
 		access.RequireLogin = needsCertificate || state.RequiresLogin()
+		access.RequireTLS = access.Logins != nil && state.Config.Admin.RequireTLS
 	}
 	return access.New(common), nil
 }

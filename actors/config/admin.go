@@ -1,6 +1,9 @@
 package config
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // HasLogins reports whether the identity of a client matters: a listener authenticates its clients, the
 // console has single sign-on, or ACLs are enforced. The console and the admin routes then accept
@@ -10,6 +13,15 @@ func (c *Config) HasLogins() bool {
 		return true
 	}
 	return c.Access.ACLs || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.RequiresAuth() })
+}
+
+// ProxyHosts returns the host names of admin.hosts and admin.console_url, in lower case.
+func (a *Admin) ProxyHosts() []string {
+	hosts := splitList(strings.ToLower(a.Hosts))
+	if console := plainWebURL(a.ConsoleURL); console != nil {
+		hosts = append(hosts, console.Hostname())
+	}
+	return hosts
 }
 
 // AdminWarnings returns a warning if clients must authenticate but local callers of the admin routes need

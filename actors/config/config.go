@@ -171,7 +171,7 @@ type Access struct {
 	TokenSecret    string        `toml:"token_secret" scope:"node" is:"secret" help:"secret from which the HMACs of delegation tokens are derived, the same on all nodes; empty disables delegation tokens (delegation.token.secret.key)"`
 	Reauthenticate time.Duration `toml:"reauthenticate" scope:"cluster" default:"unlimited" range:"1s..,unlimited" zero:"default" stricter:"lower" guards:"true" property:"connections.max.reauth.ms" help:"maximum lifetime of a SASL session; a client that does not re-authenticate in time (KIP-368) is disconnected (connections.max.reauth.ms)"`
 
-	DisconnectRevoked bool `toml:"disconnect_revoked" scope:"cluster" default:"false" stricter:"true" guards:"true" help:"close a connection when its user is deleted, its password is changed, or its token expires"`
+	DisconnectRevoked bool `toml:"disconnect_revoked" scope:"cluster" default:"true" stricter:"true" guards:"true" help:"close a connection when its user is deleted, its password is changed, or its token expires"`
 }
 
 // First splits FirstUser into a name and a password. Both are empty if FirstUser is.
@@ -288,11 +288,12 @@ type Admin struct {
 	Pprof   bool     `toml:"pprof" scope:"node" default:"false" help:"serve Go profiles at /debug/pprof of the HTTP listener"`
 	Faults  bool     `toml:"faults" scope:"node" default:"false" help:"serve /admin/faults, which injects failures into actors; for tests only"`
 
-	RequireLogin  bool `toml:"require_login" scope:"cluster" default:"false" stricter:"true" guards:"true" help:"if authentication or ACLs are on, require credentials for the admin routes from callers on this machine too, and also for the status, the actor tree, profiles and the metrics of topics and groups"`
-	RequireTLS    bool `toml:"require_tls" scope:"cluster" default:"false" stricter:"true" guards:"true" help:"if authentication or ACLs are on, refuse plain HTTP from other machines for the console and for routes that need credentials"`
+	RequireLogin  bool `toml:"require_login" scope:"cluster" default:"true" stricter:"true" guards:"true" help:"if authentication or ACLs are on, require credentials for the admin routes from callers on this machine too, and also for the status, the actor tree, profiles and the metrics of topics and groups"`
+	RequireTLS    bool `toml:"require_tls" scope:"cluster" default:"true" stricter:"true" guards:"true" help:"if authentication or ACLs are on, refuse plain HTTP from other machines for the console, the schema registry and routes that need credentials"`
 	PublicMetrics bool `toml:"public_metrics" scope:"cluster" default:"false" stricter:"false" guards:"true" under:"admin.require_login" help:"serve the metrics of topics and groups without credentials in spite of admin.require_login"`
 
 	ConsoleURL string `toml:"console_url" scope:"node" help:"address at which browsers reach the console behind a proxy, such as https://chronik.example; single sign-on returns there"`
+	Hosts      string `toml:"hosts" scope:"node" help:"further host names, separated by commas, under which a proxy may ask the HTTP listener and the schema registry on loopback without credentials"`
 
 	Registry ExternalRegistry `toml:"registry"`
 }

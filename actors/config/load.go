@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -71,7 +72,7 @@ func Load(source Source) (Config, []string, error) {
 		file.apply(source.Text)
 	}
 	applyConverted(&c, source.Converted, source.origins, &found)
-	notes := applyEnviron(&c, source.Environ, source.origins, &found)
+	notes := applyEnviron(&c, &source, &found)
 	applyFlags(&c, source.Flags, source.origins, &found)
 	c.expandPaths(variable(source.Environ, "HOME"), &found)
 	if len(found) > 0 { // Values that did not parse would only cause further, confusing problems.
@@ -108,11 +109,10 @@ func applyConverted(c *Config, values []Value, origins origins, found *problems)
 }
 
 // applyEnviron applies environment variables. If a setting has several names, the first one wins:
-// CHRONIK_ADVERTISE over CHRONIK_ADVERTISED_ADDR. A variable that is no setting is only noted, since it may
-// belong to another program.
-func applyEnviron(c *Config, environ []string, origins origins, found *problems) []string {
-	values := make(map[string]string)
-	for _, pair := range environ {
+// CHRONIK_ADVERTISE over CHRONIK_ADVERTISED_ADDR.
+func applyEnviron(c *Config, source *Source, found *problems) []string {
+	values, origins := make(map[string]string), source.origins
+	for _, pair := range source.Environ {
 		name, value, _ := strings.Cut(pair, "=")
 		if name = trim(name); strings.HasPrefix(name, "CHRONIK_") && clean(value) != "" {
 			values[name] = value
@@ -142,22 +142,28 @@ func applyEnviron(c *Config, environ []string, origins origins, found *problems)
 		}
 	}
 	known = append(known, c.applyListenerVariables(values, origins, found)...)
-	return unknownVariables(values, known)
+	if source.Asking {
+		found = nil // A command has to reach its node, whatever else the shell has.
+	}
+	return unknownVariables(values, known, found)
 }
 
-func unknownVariables(values map[string]string, known []string) []string {
-	var notes []string
-	for name := range values {
+// unknownVariables notes the variables that are no settings, since they may belong to another program. One
+// that is nearly a setting is a problem, unless found is nil: the default would apply in its place.
+func unknownVariables(values map[string]string, known []string, found *problems) (notes []string) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if slices.Contains(known, name) || isOfKubernetes(name) {
 			continue
 		}
-		note := name + " in the environment is not a setting"
+		reason := "is not a setting"
 		if near, ok := spelling.Nearest(name, known); ok && spelling.Distance(name, near) <= 2 {
-			note += "; did you mean " + near + "?"
+			if reason += "; did you mean " + near + "?"; found != nil && !slices.Contains(cliVariables, near) {
+				found.add("environment "+name, "", reason)
+				continue
+			}
 		}
-		notes = append(notes, note)
+		notes = append(notes, name+" in the environment "+reason)
 	}
-	slices.Sort(notes)
 	return notes
 }
 

@@ -155,14 +155,29 @@ func TestNonsenseIsRefusedInNoTime(t *testing.T) {
 	}
 }
 
+func TestAMistypedVariableStopsANodeButNoCommand(t *testing.T) {
+	for _, s := range settings {
+		for _, name := range s.Env {
+			source := Source{Environ: []string{name + "X=1"}}
+			if _, _, err := Load(source); !isOfKubernetes(name+"X") && (err == nil || !strings.Contains(err.Error(), "did you mean")) {
+				t.Errorf("%sX: got %v", name, err)
+			}
+			source.Asking = true
+			if _, _, err := Load(source); err != nil {
+				t.Errorf("%sX for a command: got %v", name, err)
+			}
+		}
+	}
+}
+
 func TestWhatIsNoSettingInTheEnvironmentIsNoted(t *testing.T) {
 	_, notes := load(t, "", []string{
-		"CHRONIK_DATADIR=/x", "CHRONIK_BIND=127.0.0.1", "CHRONIK_KAFKA_ADDRESS=127.0.0.1",
+		"CHRONIK_SERVERS=a", "CHRONIK_BIND=127.0.0.1", "CHRONIK_KAFKA_ADDRESS=127.0.0.1",
 		"CHRONIK_SERVICE_HOST=10.0.0.1", "CHRONIK_PORT=tcp://10.0.0.1:9092", "CHRONIK_PORT_9092_TCP_ADDR=10.0.0.1",
 	}, nil)
 	want := []string{
-		"CHRONIK_DATADIR in the environment is not a setting; did you mean CHRONIK_DATA_DIR?",
 		"CHRONIK_KAFKA_ADDRESS in the environment is not a setting",
+		"CHRONIK_SERVERS in the environment is not a setting; did you mean CHRONIK_SERVER?",
 	}
 	if !slices.Equal(notes, want) {
 		t.Errorf("notes: %q", notes)

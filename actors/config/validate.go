@@ -39,6 +39,9 @@ func (c *Config) validate(found *problems) {
 	v.access(&c.Access)
 	v.clientMetrics(&c.ClientMetrics)
 	v.httpTLS("admin.tls.", &c.Admin.TLS)
+	if slices.ContainsFunc(splitList(c.Admin.Hosts), func(host string) bool { return !validHost(host) }) {
+		v.found.add("", "admin.hosts", "takes host names, without a scheme or a port")
+	}
 	v.registry(&c.Registry)
 	v.externalRegistry(c.Admin.Registry)
 	v.limits(c)

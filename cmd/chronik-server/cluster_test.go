@@ -183,7 +183,7 @@ func TestRemoveNodeRepeatsARequestThatIsNotStored(t *testing.T) {
 		}
 		return nil
 	}}.serve(t)
-	o := runWith(nil, nil, nil, "cluster", "remove-node", "4", "--force", "-c", file)
+	o := runWith(nil, nil, nil, "cluster", "remove-node", "4", "--force", "--yes", "-c", file)
 	if o.status != exitOK || o.stdout.String() != "under way: 7 replicas are on node 4\nnode 4 has left\n" {
 		t.Errorf("status %d: %s%s", o.status, o.stdout.String(), o.stderr.String())
 	}

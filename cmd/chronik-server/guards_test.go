@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -72,7 +73,7 @@ func TestTheManualListsTheSystemTopics(t *testing.T) {
 	}
 }
 
-func TestAScriptIsWarnedOfEachLossOfATopic(t *testing.T) {
+func TestAScriptNeedsYesToDeleteRecordsAndIsWarnedOfOtherHarms(t *testing.T) {
 	node := startNode(t, func(c *config.Config) { c.Remote.URL = t.TempDir() })
 	sh, record := shell{t: t}.with("CHRONIK_CONFIG="+node.file), configFile(t, oldRecord)
 	const kept, compacted, tiered = "retention.ms=-1", "cleanup.policy=compact", "retention.ms=-1 remote.storage.enable=true"
@@ -95,7 +96,15 @@ func TestAScriptIsWarnedOfEachLossOfATopic(t *testing.T) {
 		topic := fmt.Sprint("t", i)
 		sh.run(exitOK, "topic create "+topic+" "+test.has)
 		sh.run(exitOK, "write "+topic+" --json "+record)
-		got := runWith(nil, nil, sh.environ, strings.Fields("topic set "+topic+" "+test.change)...)
+		line := "topic set " + topic + " " + test.change
+		if regexp.MustCompile(`loses? |at most|older than|only in the bucket`).MatchString(test.want) {
+			before := sh.run(exitOK, "topic show "+topic)
+			if sh.run(exitUsage, line, "needs --yes"); sh.run(exitOK, "topic show "+topic) != before {
+				t.Errorf("%s is refused, but has changed the topic", line)
+			}
+			line += " --yes"
+		}
+		got := runWith(nil, nil, sh.environ, strings.Fields(line)...)
 		warns := strings.Contains(got.stderr.String(), "Warning: Topic "+topic)
 		if got.status != exitOK || warns != (test.want != "") || !strings.Contains(got.stderr.String(), test.want) {
 			t.Errorf("%s, then %s: got %d and %q, want %q", test.has, test.change, got.status, got.stderr.String(), test.want)
@@ -118,7 +127,8 @@ func TestTheProductionCheckSeesWhatTheClusterStores(t *testing.T) {
 	withKey := configFile(t, text+`admin.api_key = "the-key-of-the-admin-api"`)
 	withoutKey, sh := configFile(t, text), shell{t: t}
 	sh.run(exitOK, "cluster ready --wait 1m -c "+withKey)
-	sh.run(exitOK, "config set access.disconnect_revoked false -c "+withKey, "Warning: Deleted users")
+	sh.run(exitUsage, "config set access.disconnect_revoked false -c "+withKey, "Deleted users", "needs --yes")
+	sh.run(exitOK, "config set access.disconnect_revoked false --yes -c "+withKey)
 	sh.run(exitOK, "config set audit.topic true -c "+withKey)
 	if response, err := http.Get("http://" + address + "/admin/settings"); err != nil || response.StatusCode == http.StatusOK {
 		t.Fatalf("the settings need no key: %v", err)

@@ -43,7 +43,9 @@ func atTerminal(t *testing.T, sh shell, line string, redirected bool) (int, stri
 }
 
 func TestALossOrAWeakeningAsksAtATerminal(t *testing.T) {
-	node := startNode(t, func(c *config.Config) { c.Access.ACLs, c.Access.SuperUsers = true, "User:ANONYMOUS" })
+	node := startNode(t, func(c *config.Config) {
+		c.Access.ACLs, c.Access.SuperUsers, c.Admin.RequireLogin = true, "User:ANONYMOUS", false
+	})
 	sh := shell{t: t}.with("CHRONIK_CONFIG=" + node.file)
 	sh.run(exitOK, "topic create orders retention.ms=-1")
 	sh.run(exitOK, "write orders --json "+configFile(t, oldRecord))
@@ -61,13 +63,15 @@ func TestALossOrAWeakeningAsksAtATerminal(t *testing.T) {
 		if expect(t, shown, effect, "[y/N]", "nothing was changed"); status != exitFailed {
 			t.Errorf("%s: got the status %d", line, status)
 		}
+		sh.run(exitUsage, line, effect, "needs --yes")
 	}
 	expect(t, asFields(sh.run(exitOK, "config get access.acls")), "access.acls true")
 	sh.run(exitOK, "topic show orders", "-1 (unlimited)")
 	for line, redirected := range map[string]bool{
 		"acl allow ann read orders": false, "acl allow bob admin --yes": false, "acl allow eve admin --json": false, "acl allow joe admin": true,
 	} {
-		if status, shown := atTerminal(t, sh, line, redirected); status != exitOK || strings.Contains(shown, "[y/N]") {
+		refused := redirected || strings.Contains(line, "--json")
+		if status, shown := atTerminal(t, sh, line, redirected); (status != exitOK) != refused || strings.Contains(shown, "[y/N]") {
 			t.Errorf("%s: got %d and %q", line, status, shown)
 		}
 	}

@@ -153,8 +153,8 @@ func planUserDeletion(v *pageRequest) (*plan, error) {
 	p := &plan{
 		Title: "Delete user " + name + "?", Button: "Delete",
 		Sentences: []string{
-			"The password is gone, so this user cannot log in any more. Open connections stay until they have to " +
-				"log in again, unless access.disconnect_revoked is on.",
+			"The password is gone, so this user cannot log in any more. Its connections are closed, unless " +
+				"access.disconnect_revoked is off.",
 			"Permissions and quotas stay, and count for a new user of the same name.",
 			"Roles stay until such a user is created.",
 		},

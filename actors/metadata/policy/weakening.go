@@ -49,3 +49,10 @@ func (p Plan) Weakening() string {
 	}
 	return strings.NewReplacer("OLD", before, "NEW", after).Replace(weakenings[p.After.Key])
 }
+
+// ConcernsAccess reports whether the setting of the plan decides who gets in, so that a weaker value needs a
+// confirmation.
+func (p Plan) ConcernsAccess() bool {
+	table, _, _ := strings.Cut(p.After.Key, ".")
+	return table == "access" || table == "admin" || table == "oauth"
+}

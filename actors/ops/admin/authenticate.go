@@ -40,6 +40,8 @@ type Access struct {
 	PublicMetrics bool // RequireLogin does not apply to metrics
 	RequireTLS    bool // other machines get only the public routes over plain HTTP
 
+	ProxyHosts []string // host names, in lower case, that isForeign accepts
+
 	// Closed, unless it is empty, says why the listener serves only the routes that are always public.
 	Closed string
 	// Unknown says that the node has yet to learn how its cluster is protected, so it must not act on it.
@@ -148,6 +150,8 @@ func (o *Options) trustsLocal() bool { return o.APIKey == "" && !o.Access.Requir
 func (o *Options) missingCredentials(r *http.Request) *refusal {
 	const key = "admin.api_key in the header " + APIKeyHeader
 	switch logins := o.Access.Logins != nil; {
+	case !o.Access.RequireLogin && o.Access.isForeign(r):
+		return foreignHost
 	case o.Access.DeniesByDefault && o.APIKey != "":
 		return unauthorized("this needs a login, or " + key)
 	case o.APIKey != "":

@@ -34,6 +34,8 @@ func (a *Authenticator) Authenticate(header http.Header, r *http.Request) (reque
 	switch {
 	case access.Closed != "":
 		return who.Client, &LoginError{http.StatusForbidden, access.Closed}
+	case access.lacksTLS(r) && (access.RequireLogin || r.Header.Get("Authorization") != ""):
+		return who.Client, &LoginError{tlsRequired.status, tlsRequired.answer}
 	case access.Logins != nil && (access.isStarting() || !access.hasMetadata()):
 		return who.Client, &LoginError{
 			http.StatusServiceUnavailable, "the node is starting, and its users and ACLs may be stale; try again",
@@ -45,6 +47,8 @@ func (a *Authenticator) Authenticate(header http.Header, r *http.Request) (reque
 	case access.RequireLogin:
 		refused = failedLogin("HTTP", "this needs a login", "the request has no credentials")
 		who.optional = r.URL.Path == "/" // Commands and probes identify the listener there before any login.
+	case access.isForeign(r):
+		return who.Client, &LoginError{foreignHost.status, foreignHost.answer}
 	case isFromForeignPage(r):
 		return who.Client, &LoginError{
 			http.StatusForbidden, "without a login, a browser on this machine must use a page on localhost",

@@ -59,7 +59,8 @@ func (o *Options) authorize(r *http.Request, route Route, relay bool) (who calle
 	if o.Access.Closed != "" && (route.Exposure != Public || relay) {
 		return who, &refusal{status: http.StatusForbidden, answer: o.Access.Closed}
 	}
-	if o.Access.isPublic(route.Exposure) && (!relay || who.source == fromConsole) {
+	isOpen := route.Exposure == Public || o.Access.isPublic(route.Exposure) && !o.Access.isForeign(r)
+	if isOpen && (!relay || who.source == fromConsole) {
 		return who, nil
 	}
 	if who.source == fromListener {

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -31,6 +32,25 @@ func WhyNotLocal(r *http.Request) string {
 		return "the request comes from a page that is not on localhost"
 	}
 	return ""
+}
+
+var foreignHost = &refusal{
+	status: http.StatusForbidden,
+	answer: "this listener is on loopback, and the request is addressed to another host; for a proxy, add " +
+		"that name to admin.hosts",
+}
+
+// isForeign reports whether a listener on loopback gets a request for a name that is not this machine's. Any
+// site can make its name resolve to 127.0.0.1 (DNS rebinding), and read what needs no credentials. It cannot
+// do that with an IP address, or past a certificate.
+func (a *Access) isForeign(r *http.Request) bool {
+	bound, _ := r.Context().Value(bindHostKey{}).(string)
+	if r.TLS != nil || callerOf(r).source != fromListener || !isLoopback(bound) && bound != "localhost" {
+		return false
+	}
+	host := (&url.URL{Host: strings.ToLower(r.Host)}).Hostname()
+	_, notIP := netip.ParseAddr(host)
+	return notIP != nil && host != "" && !isOwnHost(r.Context(), r.Host) && !slices.Contains(a.ProxyHosts, host)
 }
 
 // ClientAddress returns the HOST:PORT of a request for ACLs and the audit log. It is the address of the

@@ -1,18 +1,23 @@
 package admin
 
-import "net/http"
+import (
+	"net/http"
+	"net/netip"
+)
 
 // tlsRequired is a 403, because the challenge of a 401 would make a browser ask for the password and send it.
 var tlsRequired = &refusal{
 	status: http.StatusForbidden,
-	answer: "admin.require_tls forbids logins from other machines over plain HTTP; set admin.tls.cert, or " +
-		"connect through a tunnel such as kubectl port-forward",
+	answer: "admin.require_tls forbids logins from other machines over plain HTTP; give this listener " +
+		"a certificate, or connect through a tunnel such as kubectl port-forward",
 }
 
 // lacksTLS reports whether RequireTLS forbids a login on the request's connection. A proxy on loopback
-// passes, since only the proxy knows whether its own clients use TLS.
+// passes, since only the proxy knows whether its own clients use TLS. So does a client in this process,
+// which has no IP address.
 func (a *Access) lacksTLS(r *http.Request) bool {
-	return a.RequireTLS && r.TLS == nil && !isLoopback(hostOf(r.RemoteAddr))
+	from, err := netip.ParseAddr(hostOf(r.RemoteAddr))
+	return a.RequireTLS && r.TLS == nil && err == nil && !from.Unmap().IsLoopback()
 }
 
 // requireTLS keeps the console, and with it the login form, from connections that lack TLS, and from all

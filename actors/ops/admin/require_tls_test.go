@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -23,6 +24,27 @@ func TestRequireTLSRefusesLoginsFromOtherMachinesOverPlainHTTP(t *testing.T) {
 			if handler.ServeHTTP(w, r); w.Code != c.want {
 				t.Errorf("%s by %s from %s: got %d, want %d", path, c.scheme, c.from, w.Code, c.want)
 			}
+		}
+	}
+}
+
+func TestOtherListenersRefusePlainLoginsAndForeignHosts(t *testing.T) {
+	for _, test := range []struct {
+		access     Access
+		from, host string
+		want       int
+	}{
+		{Access{RequireTLS: true, RequireLogin: true}, "192.0.2.1:1", "localhost", http.StatusForbidden},
+		{Access{RequireTLS: true, RequireLogin: true}, "127.0.0.1:1", "localhost", http.StatusUnauthorized},
+		{Access{RequireTLS: true}, "192.0.2.1:1", "localhost", 0},
+		{Access{}, "127.0.0.1:1", "evil.example", http.StatusForbidden},
+		{Access{ProxyHosts: []string{"proxy.example"}}, "127.0.0.1:1", "proxy.example:80", 0},
+	} {
+		r := httptest.NewRequestWithContext(context.WithValue(t.Context(), bindHostKey{}, "127.0.0.1"), "GET", "/subjects", nil)
+		r.RemoteAddr, r.Host = test.from, test.host
+		_, refused := NewAuthenticator(test.access, "registry").Authenticate(http.Header{}, r)
+		if refused == nil && test.want != 0 || refused != nil && refused.Status != test.want {
+			t.Errorf("%+v: got %+v", test, refused)
 		}
 	}
 }

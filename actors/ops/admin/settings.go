@@ -71,7 +71,7 @@ type SettingChanged struct {
 	After   ClusterSetting `json:"after,omitzero"`
 	// Warnings has a sentence for each reason why the change needs a confirmation.
 	Warnings []string `json:"warnings,omitempty"`
-	// Effects has a sentence for each way in which the change protects less. They need no confirmation.
+	// Effects has a sentence for each other way in which the change protects less. They need none.
 	Effects   []string `json:"effects,omitempty"`
 	Records   int64    `json:"deleted_records"`
 	Uncounted int      `json:"uncounted_partitions"` // These may lose more records.

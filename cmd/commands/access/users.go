@@ -11,7 +11,7 @@ type Users struct {
 
 	List   ListUsers   `cmd:"" help:"List users who log in with a password."`
 	Set    SetUser     `cmd:"" help:"Create a user or change the password, which is asked for."`
-	Delete DeleteUsers `cmd:"" help:"Delete users. Their open connections are closed only with access.disconnect_revoked, or by client kill."`
+	Delete DeleteUsers `cmd:"" help:"Delete users, and close their connections."`
 }
 
 // ListUsers is chronik-server user list.

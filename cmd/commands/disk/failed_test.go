@@ -12,7 +12,7 @@ import (
 func TestAFailedDiskIsGivenUpAndReplaced(t *testing.T) {
 	inScene(t, func(s *scene) {
 		n := s.Nodes[0]
-		s.expect(&GiveUp{Node: 1, Dir: "/b", Force: true}, false, "has no failed disk /b")
+		s.expect(&GiveUp{Node: 1, Dir: "/b", Force: true, Yes: true}, false, "has no failed disk /b")
 		s.expect(&Format{Dir: "/b", Force: true, fs: n.Disk}, false, "only an empty directory")
 		s.must(n.Stop())
 		damage.Remove(n.Disk, "/b")
@@ -22,7 +22,7 @@ func TestAFailedDiskIsGivenUpAndReplaced(t *testing.T) {
 		s.withoutAPI = false
 		s.expect(new(List), true, "1 /b failed 1 3 ")
 		s.expect(&GiveUp{Node: 1, Dir: "/b"}, false, "accept their loss with --force")
-		s.expect(&GiveUp{Node: 1, Dir: "/b/", Force: true}, true, "are given up")
+		s.expect(&GiveUp{Node: 1, Dir: "/b/", Force: true, Yes: true}, true, "are given up")
 		s.expect(&Format{Dir: "/b", Force: true, fs: n.Disk}, false, "/b")
 		s.must(vfs.MkdirAllSync(n.Disk, "/b"))
 		s.expect(&Format{Dir: "/b", fs: oneFileSystem{n.Disk}}, false, "is on the root file system")

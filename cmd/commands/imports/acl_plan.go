@@ -20,9 +20,12 @@ type aclPlan struct {
 
 func (r *run) aclKey(one rules.ACL) stateKey { return stateKey{Source: r.sourceID, ACL: one} }
 
+var errUnguarded = errors.New("the source has ACLs, and the new cluster lets everybody do everything; set " +
+	"access.acls there, or give --without acls")
+
 // planACLs compares the ACLs of both clusters. A source without an authorizer has revoked nothing.
 func (r *run) planACLs(ctx context.Context) error {
-	if r.acls = (aclPlan{}); !r.wants(aclsPart) {
+	if r.acls, r.ACLsLeftOut = (aclPlan{}), !r.wants(aclsPart); r.ACLsLeftOut {
 		return nil
 	}
 	there, err := r.from.permissions(ctx)
@@ -34,8 +37,9 @@ func (r *run) planACLs(ctx context.Context) error {
 		return err
 	}
 	here, err := r.to.permissions(ctx)
-	if errors.Is(err, kerr.SecurityDisabled) {
-		r.Unguarded = len(there) > 0
+	if errors.Is(err, kerr.SecurityDisabled) && len(there) > 0 {
+		return errUnguarded
+	} else if errors.Is(err, kerr.SecurityDisabled) {
 		return nil
 	}
 	if err == nil {

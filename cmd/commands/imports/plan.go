@@ -325,9 +325,6 @@ func (r *run) show(s *session.Session) error {
 	for _, one := range describeACLs(r.acls.Foreign) {
 		s.Note("Only the new cluster has the ACL %q: it stays.", one)
 	}
-	if r.Unguarded {
-		s.Note("The new cluster lets everybody do everything (access.acls is off): the ACLs are left out.")
-	}
 	return nil
 }
 

@@ -48,7 +48,7 @@ type result struct {
 	Topics         []*work   `json:"topics"`
 	ConfigsLeftOut []leftOut `json:"configs_left_out"` // that the new cluster does not take
 	ACLs           int       `json:"acls"`             // that are new
-	Unguarded      bool      `json:"acls_left_out"`    // since the new cluster lets everybody do everything
+	ACLsLeftOut    bool      `json:"acls_left_out"`
 	Groups         []group   `json:"groups"`
 	Users          []string  `json:"users_left_out"` // no cluster gives out passwords
 	UpTo           time.Time `json:"up_to"`          // what was committed then was copied

@@ -20,6 +20,7 @@ func TestALoginForKafkaDoesNotEndTheTrustInALocalCaller(t *testing.T) {
 	defer listener.Close()
 	settings := config.Default()
 	settings.Access.ACLs, settings.Bind.Metrics = true, listener.Listener.Addr().String()
+	settings.Admin.RequireLogin = false
 	s := New(World{Context: t.Context(), Stdout: io.Discard}, &Flags{User: new("monitor")})
 	s.target = &target{Profile: Profile{User: "monitor", Password: "secret"}}
 	node, err := s.NodeOf(&settings)

@@ -93,14 +93,21 @@ func (s *Session) Confirm(yes bool, question string) error {
 	return errors.New("nothing was changed")
 }
 
-// Review warns of the effects of a change, and asks whoever can see the question and answer it. For a script
-// it returns nil. A script may inherit a terminal as its input and redirect its output, and must not wait for
-// an answer then.
+// Review warns of the effects of a change, and asks whoever can see the question and answer it. A script
+// needs --yes, unless the change is mild. It may inherit a terminal, and must not wait for an answer then.
 func (s *Session) Review(review ops.Review) error {
 	for _, effect := range review.Effects {
 		s.Note("Warning: %s", show.Text(effect))
 	}
-	return s.Confirm(review.Yes || len(review.Effects) == 0 || !s.isAttended(), review.Question)
+	switch {
+	case review.Yes || len(review.Effects) == 0:
+		return nil
+	case s.isAttended():
+		return s.Confirm(false, review.Question)
+	case review.Mild:
+		return nil
+	}
+	return ops.Misuse("nothing was changed: a script is not asked, so this needs --yes")
 }
 
 // isAttended reports whether a person waits for the command. Jobs of CI and of a shell's background often

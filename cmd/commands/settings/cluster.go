@@ -129,7 +129,7 @@ func (c *ChangeFlags) apply(s *session.Session, change admin.ChangeSetting) erro
 	}
 	asks, question := change.DryRun && !c.DryRun, show.Text(result.Message)+". Change it?"
 	hasWarnings := len(result.Warnings) > 0 // Warnings need a confirmation, which then covers the effects.
-	review := ops.Review{Effects: result.Effects, Question: question, Yes: !asks || hasWarnings}
+	review := ops.Review{Effects: result.Effects, Question: question, Mild: true, Yes: !asks || hasWarnings}
 	if err := s.Review(review); err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func TestProductionRules(t *testing.T) {
 		{"peer_tls", func(c *config.Config) { c.Bind.Raft, c.PeerTLS = "0.0.0.0:5001", config.PeerTLS{} }},
 		{"admin.faults", func(c *config.Config) { c.Admin.Faults = true }},
 		{"admin.require_login", func(c *config.Config) { c.Admin.RequireLogin = false }},
-		{"admin.tls.cert", func(c *config.Config) { c.Admin.TLS.Cert = "" }},
+		{"admin.tls.cert", func(c *config.Config) { c.Admin.TLS.Cert, c.Admin.RequireTLS = "", false }},
 		{"issuer a", func(c *config.Config) { c.Issuers = []config.OAuth{{Issuer: "a", AllowNoAudience: true}} }},
 		{"issuer b", func(c *config.Config) { c.Issuers = []config.OAuth{issuer("a", ""), issuer("b", "")} }},
 		{"issuer http://a", func(c *config.Config) { c.Issuers = []config.OAuth{issuer("http://a", "")} }},

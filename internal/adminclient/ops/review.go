@@ -1,16 +1,17 @@
 package ops
 
-// Review describes a change that may delete data or weaken access. Earlier releases have made such changes
-// without a question, so a review never refuses a script, as Session.Confirm does.
+// Review describes a change that deletes data, or protects data or access less.
 type Review struct {
 	// Effects has a sentence for each loss or weakening. Without any, there is nothing to ask.
 	Effects  []string
 	Question string // such as "Change 2 topics?"
-	Yes      bool   // The user has agreed in advance, and only sees the effects.
+	// Mild says that no stored record is deleted and nobody is let in, so a script needs no Yes.
+	Mild bool
+	Yes  bool // The user has agreed in advance, and only sees the effects.
 }
 
-// Review shows the effects of a change before it is made, and asks the user if that is possible. Its error
-// ends the operation.
+// Review shows the effects of a change before it is made, and asks for consent. Its error ends the
+// operation.
 func (s *Session) Review(review Review) error {
 	if s.Reviewer == nil || len(review.Effects) == 0 {
 		return nil

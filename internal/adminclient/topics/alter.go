@@ -57,7 +57,9 @@ func (c *Set) Run(s *ops.Session) error {
 	}
 	if s.Reviewer != nil {
 		question := "Change " + show.Counted(len(a.topics), "topic", "topics") + "?"
-		if err := s.Review(ops.Review{Effects: a.effects(s), Question: question, Yes: c.Yes}); err != nil {
+		effects, deletes := a.effects(s)
+		review := ops.Review{Effects: effects, Question: question, Mild: !deletes, Yes: c.Yes}
+		if err := s.Review(review); err != nil {
 			return err
 		}
 	}
@@ -86,7 +88,8 @@ func (c *Set) Effects(s *ops.Session) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a.effects(s), nil
+	effects, _ := a.effects(s)
+	return effects, nil
 }
 
 func (c *Set) validate(s *ops.Session) (*alteration, error) {
@@ -122,13 +125,14 @@ func (c *Set) validate(s *ops.Session) (*alteration, error) {
 		a.client.ValidateUpdatePartitions)
 }
 
-func (a *alteration) effects(s *ops.Session) (effects []string) {
+func (a *alteration) effects(s *ops.Session) (effects []string, deletes bool) {
 	logs, cancel := newLogCounter(s, a.client, a.topics)
 	defer cancel()
 	for _, topic := range a.topics {
-		effects = append(effects, effectsOf(topic, a.alter, a.current[topic.Topic], logs)...)
+		more, loses := effectsOf(topic, a.alter, a.current[topic.Topic], logs)
+		effects, deletes = append(effects, more...), deletes || loses
 	}
-	return effects
+	return effects, deletes
 }
 
 // alterations returns the changes of configs.

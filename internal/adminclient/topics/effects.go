@@ -27,8 +27,8 @@ type harm struct {
 	describe func(*configChange) string
 }
 
-// harms lists all such ways.
-var harms = []harm{
+// losses lists the harms that delete the records which a topic has.
+var losses = []harm{
 	{[]string{kafkaconfig.RetentionMillis, kafkaconfig.CleanupPolicy}, (*configChange).lossByAge},
 	{[]string{kafkaconfig.RetentionBytes, kafkaconfig.CleanupPolicy}, (*configChange).lossBySize},
 	{[]string{kafkaconfig.CleanupPolicy}, (*configChange).lossByCompaction},
@@ -38,6 +38,10 @@ var harms = []harm{
 		return when(kafkaconfig.IsTiered(c.before) && !kafkaconfig.IsTiered(c.after),
 			"loses all records that are only in the bucket")
 	}},
+}
+
+// weakenings lists the other harms.
+var weakenings = []harm{
 	{[]string{kafkaconfig.RemoteCopyDisable}, func(c *configChange) string {
 		return when(kafkaconfig.Uploads(c.before) && kafkaconfig.IsTiered(c.after) && !kafkaconfig.Uploads(c.after),
 			"no longer copies its new records to the bucket")
@@ -54,17 +58,16 @@ var harms = []harm{
 	}},
 }
 
-// effectsOf returns a sentence for each harm that valid changes do to a topic. current has the present
-// configs, and is nil if the user may not read them.
+// effectsOf returns a sentence for each harm that valid changes do to a topic. deletes says that stored
+// records may be lost. current has the present configs, and is nil if the user may not read them.
 func effectsOf(
 	topic kadm.TopicDetail, alter []kadm.AlterConfig, current []Config, logs *logCounter,
-) []string {
+) (effects []string, deletes bool) {
 	c := configChange{topic: topic, before: map[string]string{}, logs: logs}
 	for _, config := range current {
 		c.before[config.Key] = config.Value
 	}
 	c.after = maps.Clone(c.before)
-	var effects []string
 	for _, wanted := range alter {
 		at := slices.IndexFunc(current, func(config Config) bool { return config.Key == wanted.Name })
 		switch {
@@ -76,19 +79,21 @@ func effectsOf(
 			delete(c.after, wanted.Name)
 		}
 	}
-	for _, h := range harms {
+	for i, h := range slices.Concat(losses, weakenings) {
 		causes := func(wanted kadm.AlterConfig) bool { return slices.Contains(h.configs, wanted.Name) }
 		switch {
 		case !slices.ContainsFunc(alter, causes):
 		case current == nil:
-			return []string{"Topic " + topic.Topic + " may lose records or protection; its configs cannot be read."}
+			unknown := "Topic " + topic.Topic + " may lose records or protection; its configs cannot be read."
+			return []string{unknown}, i < len(losses)
 		default:
 			if clause := h.describe(&c); clause != "" {
 				effects = append(effects, "Topic "+topic.Topic+" "+clause+".")
+				deletes = deletes || i < len(losses) && !logs.isEmpty(topic)
 			}
 		}
 	}
-	return effects
+	return effects, deletes
 }
 
 func when(holds bool, clause string) string {

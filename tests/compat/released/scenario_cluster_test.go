@@ -61,8 +61,8 @@ func playCluster(s *scenario) {
 	first.Kill()
 	s.run("cluster status")
 	s.run("topic list")
-	s.run("recover --without 3")
-	s.run("recover --without 2")
+	s.run("recover --without 3 --yes")
+	s.run("recover --without 2 --yes")
 }
 
 // playPlacement steers the reconciler, and leaves the cluster as it was.

@@ -43,7 +43,7 @@ func playDisks(s *scenario) {
 	s.start("A", disksSettings)
 	s.await("GET /admin/status", "", `disk2`)
 	s.call("POST /admin/disks/give-up", `{"dir":"$DIR/disk2"}`)
-	s.run("disk give-up 1 $DIR/disk2 --force --json")
+	s.run("disk give-up 1 $DIR/disk2 --force --json --yes")
 	s.await("GET /admin/status", "", `"losses":\[[^\]]*clicks`)
 	s.run("cluster acknowledge --json")
 	s.call("POST /admin/acknowledge", `{"through":1}`)

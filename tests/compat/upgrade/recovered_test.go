@@ -73,13 +73,15 @@ func (r recorder) writeRecovered(t *testing.T) {
 	for _, n := range f.cluster.Nodes {
 		n.Kill()
 	}
-	must(t, f.command("recover --without 2,3"))
+	must(t, f.command("recover --yes --without 2,3"))
 	f.cluster.Node(1).Start()
 	removed := make(chan error, r.nodes)
 	for _, lost := range f.cluster.Nodes[1:] {
 		must(t, errors.Join(os.RemoveAll(lost.Data), os.Remove(filepath.Join(f.dir, fmt.Sprintf("node%d.toml", lost.ID)))))
 		// The partition of survivor waits until both nodes are given up.
-		go func() { removed <- f.command(fmt.Sprintf("cluster remove-node %d --force --within 10s", lost.ID)) }()
+		go func() {
+			removed <- f.command(fmt.Sprintf("cluster remove-node %d --force --yes --within 10s", lost.ID))
+		}()
 	}
 	must(t, errors.Join(<-removed, <-removed))
 	client, err := f.endpoint.connect()

@@ -39,7 +39,6 @@ func start(t *testing.T, change func(*config.Config)) *cluster {
 		}}
 		c.Bind.Metrics, c.Admin.APIKey = address(c.NodeID, 10001), apiKey
 		c.Access.ACLs, c.Access.SuperUsers, c.Access.TokenSecret = true, "User:ANONYMOUS", "a secret for all tokens"
-		c.Access.DisconnectRevoked = true
 		if change != nil {
 			change(c)
 		}

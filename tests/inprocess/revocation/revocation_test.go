@@ -59,9 +59,9 @@ func TestChangedAndDeletedPasswordsCloseConnections(t *testing.T) {
 	})
 }
 
-func TestConnectionsStayOpenByDefault(t *testing.T) {
+func TestConnectionsStayOpenIfASettingSaysSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := start(t, func(c *config.Config) { c.Access.DisconnectRevoked = config.Default().Access.DisconnectRevoked })
+		c := start(t, func(c *config.Config) { c.Access.DisconnectRevoked = false })
 		c.setPassword("ann", "old")
 		c.connect("ann", password("ann", "old"))
 		c.setPassword("ann", "")

@@ -27,6 +27,7 @@ const (
 func withHTTP(c *config.Config) {
 	withTokens(c)
 	c.Bind.Metrics, c.Admin.Pprof, c.Admin.Faults = httpAddress, true, true
+	c.Admin.RequireLogin, c.Admin.RequireTLS = false, false // The tests turn them on one by one.
 }
 
 func requireLogin(c *config.Config) { c.Admin.RequireLogin = true }
@@ -95,6 +96,7 @@ func (n *node) send(c caller, request, body string) (*http.Response, string) {
 	for pair := range slices.Chunk(c.headers, 2) {
 		r.Header.Set(pair[0], pair[1])
 	}
+	r.Host = cmp.Or(r.Header.Get("Host"), r.Host)
 	client := http.Client{
 		Timeout: patience, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{

@@ -60,7 +60,7 @@ func TestNodeThatIsSilentForAMomentKeepsItsRecords(t *testing.T) {
 	var removing sync.WaitGroup
 	t.Cleanup(removing.Wait)
 	removing.Go(func() {
-		_, err := repeatCommand(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--within", lab.Patience.String())
+		_, err := repeatCommand(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--yes", "--within", lab.Patience.String())
 		left <- err
 	})
 	client := c.Client(c.Node(1))
@@ -122,7 +122,7 @@ func TestGroupWithALivingMajorityIsNotGivenUp(t *testing.T) {
 	keep(t, c, "three", 0, 12, large)
 	giveUp := func(id int32) { // the end of it takes longer
 		c.Node(id).Kill()
-		out, err := c.Node(1).Command("cluster", "remove-node", fmt.Sprint(id), "--force", "--within", "1s")
+		out, err := c.Node(1).Command("cluster", "remove-node", fmt.Sprint(id), "--force", "--yes", "--within", "1s")
 		t.Log(out, err)
 	}
 	release := holdCopies(c, "three") // Node 3 must be back before its replacement is complete.
@@ -165,8 +165,8 @@ func TestReplicaGoesOnInTheMiddleOfACopy(t *testing.T) {
 	c.Node(3).Kill()
 	c.Node(4).Kill()
 	// The first removal cannot finish before the second one, because node 4 might still have the records.
-	t.Log(c.Node(1).Command("cluster", "remove-node", "3", "--force", "--within", "1s"))
-	command(t, c.Node(1), "cluster", "remove-node", "4", "--force", "--within", "1s")
+	t.Log(c.Node(1).Command("cluster", "remove-node", "3", "--force", "--yes", "--within", "1s"))
+	command(t, c.Node(1), "cluster", "remove-node", "4", "--force", "--yes", "--within", "1s")
 	keep(t, c, "three", 80, 81, "")
 	kept(t, c, "three", 6) // the last checkpoint of the copy has as many
 }

@@ -33,20 +33,20 @@ func TestTheLastOfTwoNodesGoesOnAlone(t *testing.T) {
 	lost.Wipe()
 	refuses := func(why string, arguments ...string) {
 		t.Helper()
-		if out, err := left.Command(append([]string{"recover"}, arguments...)...); err == nil || !strings.Contains(out, why) {
+		if out, err := left.Command(append([]string{"recover", "--yes"}, arguments...)...); err == nil || !strings.Contains(out, why) {
 			t.Errorf("got %s, %v, want %q", out, err, why)
 		}
 	}
 	refuses("is in use by", "--without", "2")
 	left.Kill()
 	refuses("other nodes vote on the metadata too (2)", "--without", "3")
-	command(t, left, "recover", "--without", "2")
+	command(t, left, "recover", "--yes", "--without", "2")
 	refuses("is the only voter already", "--without", "2")
 	if recopy(t, left.Data) { // now it would wait for node 2
-		command(t, left, "recover", "--without", "2")
+		command(t, left, "recover", "--yes", "--without", "2")
 	}
 	left.Start()
-	command(t, left, "cluster", "remove-node", "2", "--force", "--within", "1s")
+	command(t, left, "cluster", "remove-node", "2", "--force", "--yes", "--within", "1s")
 	keep(t, c, "pair", 20, 21, "")
 	lost.Start()
 	awaitBrokers(c, 2)
@@ -90,10 +90,10 @@ func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
 	c.Node(3).Kill()
 	c.Node(2).Kill()
 	left.Kill()
-	command(t, left, "recover", "--without", "2,3")
+	command(t, left, "recover", "--yes", "--without", "2,3")
 	left.Start()
 	for _, id := range []string{"2", "3"} {
-		command(t, left, "cluster", "remove-node", id, "--force", "--within", "10s")
+		command(t, left, "cluster", "remove-node", id, "--force", "--yes", "--within", "10s")
 	}
 	if out, err := left.Command("cluster", "acknowledge"); err != nil || !strings.Contains(out, "only metadata voter") {
 		t.Errorf("got %q and %v, want the report of the recovery", out, err)

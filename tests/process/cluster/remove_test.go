@@ -46,7 +46,7 @@ func TestLostNodeIsGivenUp(t *testing.T) {
 	write("before")
 	lost := c.Node(3)
 	lost.Kill()
-	command(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--within", "3s")
+	command(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--yes", "--within", "3s")
 	write("after")
 	for _, n := range []*lab.Node{c.Node(1), c.Node(2)} {
 		n.Kill()

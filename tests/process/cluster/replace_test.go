@@ -86,11 +86,11 @@ func TestTwoOfThreeDisksAreLost(t *testing.T) {
 		awaitLogged(c, n, "stop these brokers, run chronik-server cluster remove-node ID --force for each")
 		n.Kill()
 	}
-	if _, err := c.Node(1).Command("cluster", "remove-node", "3", "--force", "--within", "3s"); err == nil {
+	if _, err := c.Node(1).Command("cluster", "remove-node", "3", "--force", "--yes", "--within", "3s"); err == nil {
 		t.Error("the records were given up while node 4 might still have them")
 	}
 	for _, id := range []string{"4", "3"} {
-		command(t, c.Node(1), "cluster", "remove-node", id, "--force", "--within", "3s")
+		command(t, c.Node(1), "cluster", "remove-node", id, "--force", "--yes", "--within", "3s")
 	}
 	for _, n := range lost {
 		n.Wipe()

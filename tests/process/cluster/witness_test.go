@@ -146,7 +146,7 @@ func TestSilentNodeWithWitnessesIsTakenOut(t *testing.T) {
 	awaitWitnesses(t, c, 2)
 	keep(t, c, topic, 0, 10, "")
 	c.Node(3).Kill()
-	command(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--within", "1s")
+	command(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--yes", "--within", "1s")
 	c.Until(lab.Patience, "the node is out", func(ctx context.Context) error {
 		status, err := c.Node(1).Status(ctx)
 		if err == nil && len(status.Nodes) != 2 {

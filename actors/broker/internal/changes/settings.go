@@ -80,7 +80,9 @@ func (c *Changer) trySetting(
 	c.countLoss(ctx, plan, &result)
 	result.Warnings = slices.Concat(result.Warnings, expiryWarnings(plan), lockoutWarnings(plan, caller))
 	result.Warnings = append(result.Warnings, listenerWarnings(plan)...)
-	if weakening := plan.Weakening(); weakening != "" {
+	if weakening := plan.Weakening(); weakening != "" && plan.ConcernsAccess() {
+		result.Warnings = append(result.Warnings, weakening)
+	} else if weakening != "" {
 		result.Effects = []string{weakening}
 	}
 	switch {

@@ -55,7 +55,6 @@ func File(file *properties.File, check func(config.Config) []string) (Report, er
 	}
 	c.suggestDataDir()
 	if c.convert(); len(c.problems) == 0 {
-		c.requireAdminLogin()
 		c.listUnused()
 		c.validate(check)
 	}

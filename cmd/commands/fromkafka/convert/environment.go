@@ -21,7 +21,8 @@ const Switch = "CHRONIK_KAFKA_ENV"
 // warnings name the variables that are not applied. The error is a *config.Error that names those without
 // which the node must not start.
 func Environment(source *config.Source, flag bool) (warnings []string, err error) {
-	enabled, err := strconv.ParseBool(strings.ToLower(cmp.Or(config.Variable(source.Environ, Switch), "false")))
+	choice := config.Variable(source.Environ, Switch)
+	enabled, err := strconv.ParseBool(strings.ToLower(cmp.Or(choice, "false")))
 	if err != nil {
 		problem := config.Problem{Origin: "environment " + Switch, Reason: "is neither true nor false"}
 		return nil, &config.Error{Problems: []config.Problem{problem}}
@@ -29,12 +30,24 @@ func Environment(source *config.Source, flag bool) (warnings []string, err error
 	if enabled || flag {
 		return applyEnvironment(source, "")
 	}
-	if names := slices.Sorted(maps.Keys(kafkaVariables(source.Environ))); len(names) > 0 {
+	names := slices.Sorted(maps.Keys(kafkaVariables(source.Environ)))
+	if at := slices.IndexFunc(names, guardingVariable.MatchString); at >= 0 && choice == "" && !source.Asking {
+		return nil, &config.Error{Problems: []config.Problem{{
+			Origin: "environment " + names[at],
+			Reason: "would be ignored, although it protects access or records; " + Switch + "=true applies " +
+				"Kafka's variables, and " + Switch + "=false starts without them",
+		}}}
+	}
+	if len(names) > 0 {
 		warnings = []string{"Kafka's variables are NOT applied without --kafka-env or " + Switch + "=true: " +
 			strings.Join(names, ", ")}
 	}
 	return warnings, nil
 }
+
+// guardingVariable matches the variables without which a node would let more clients in, or delete more.
+var guardingVariable = regexp.MustCompile(`_(AUTHORIZER|ACL|SUPER_USERS|SASL|SSL|TLS|CLIENT_USERS|` +
+	`RETENTION|CLEANUP_POLICY|DELETE_TOPIC)(_|$)`)
 
 // applyEnvironment looks for all files below root, which is empty outside of tests.
 func applyEnvironment(source *config.Source, root string) ([]string, error) {

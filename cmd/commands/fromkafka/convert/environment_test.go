@@ -145,7 +145,7 @@ func TestWhatCannotBeAppliedIsRefusedByName(t *testing.T) {
 
 func TestWithoutTheFlagAWarningNamesTheVariables(t *testing.T) {
 	source := config.Source{Environ: strings.Fields(`KAFKA_SASL_KERBEROS_SERVICE_NAME=hush KAFKA_PORT=tcp://a:1
-		KAFKA_SERVICE_HOST=a KAFKA_UI_SERVICE_PORT_HTTP=1 KAFKA_PORT_9092_TCP_ADDR=a KAFKA_CFG_NODE_ID=2`)}
+		KAFKA_SERVICE_HOST=a KAFKA_UI_SERVICE_PORT_HTTP=1 KAFKA_PORT_9092_TCP_ADDR=a KAFKA_CFG_NODE_ID=2 CHRONIK_KAFKA_ENV=false`)}
 	warnings, err := Environment(&source, false)
 	const want = ": KAFKA_CFG_NODE_ID, KAFKA_SASL_KERBEROS_SERVICE_NAME]"
 	if err != nil || source.Converted != nil || !strings.HasSuffix(fmt.Sprint(warnings), want) {

@@ -10,18 +10,8 @@ import (
 
 const setFirstUser = "CHRONIK_ACCESS_FIRST_USER=NAME:PASSWORD"
 
-// requireAdminLogin ends the trust in callers on the node's machine, whom Kafka does not trust either.
-func (c *conversion) requireAdminLogin() {
-	if c.loginCause != "" {
-		c.set("admin.require_login", true, c.loginCause)
-	}
-}
-
-// settleLogins sees to it that the environment demands only logins that somebody has. merged is the
-// configuration from all sources, any of which may have credentials.
-//
-// The users that a cluster stores are unknown here. That does not weaken a cluster that has required logins
-// before, because it keeps admin.require_login until a node names another value.
+// settleLogins warns of logins that nobody has. merged is the configuration from all sources, any of
+// which may have credentials. The users that a cluster stores are unknown here.
 func (c *conversion) settleLogins(merged *config.Config, endpoints []endpoint, isClient bool) {
 	if merged.Access.FirstUser == "" {
 		merged.Access.FirstUser = c.adoptBrokerLogin(endpoints, listenerUsers(merged))
@@ -30,7 +20,6 @@ func (c *conversion) settleLogins(merged *config.Config, endpoints []endpoint, i
 		c.reportMissingLogins(merged, isClient)
 		return
 	}
-	c.requireAdminLogin()
 	for _, listener := range merged.Listeners {
 		needsPasswords := len(listener.SASL) > 0 && !slices.Contains(listener.SASL, config.OAuthBearer)
 		if needsPasswords && listener.Users == "" && merged.Access.FirstUser == "" {
@@ -109,6 +98,6 @@ func (c *conversion) reportMissingLogins(merged *config.Config, isClient bool) {
 			"the other users with chronik-server user set.", setFirstUser)
 		return
 	}
-	c.env.warn(c.loginCause, "no variable defines a user, so admin.require_login is not set. Passwords, also "+
-		"for the console, need %s at the first start, or chronik-server user set", setFirstUser)
+	c.env.warn(c.loginCause, "no variable defines a user, and the console and the admin API need a login. Set "+
+		"%s at the first start, or run chronik-server user set", setFirstUser)
 }
