@@ -12,7 +12,7 @@ var helpSections = []struct{ title, commands string }{
 	{"Run a node", "start dev config"},
 	{"Topics and records", "topic read write schema"},
 	{"Applications", "group transaction client"},
-	{"Access", "user acl role quota"},
+	{"Access", "user acl role quota cert"},
 	{"Cluster", "cluster disk storage recover kubernetes"},
 	{"Copies of data", "backup restore mirror import"},
 	{"Test and debug", "chaos ping bench debug tree fault"},

@@ -63,6 +63,12 @@ var examples = map[string][]string{
 		"acl allow Group:payments read 'orders-*' --group billing",
 	},
 	"quota": {"quota set user=ann --write 10MB", "quota delete user=ann"},
+	"cert": {
+		"cert ca",
+		"cert node node-1.example node-2.example node-3.example",
+		"cert client ann --days 90",
+		"cert replace-ca add",
+	},
 	"cluster": {
 		"cluster status",
 		"cluster events --since 12h",

@@ -50,7 +50,7 @@ func FuzzPair(f *testing.F) {
 		one := File{Path: "fuzz.pem", Text: text}
 		pair, err := ParseKeyPair(one, one, time.Unix(1<<30, 0))
 		if err == nil {
-			if !isKeyOf(pair.Key, pair.Chain[0]) {
+			if !IsKeyOf(pair.Key, pair.Chain[0]) {
 				t.Error("the key does not belong to the certificate")
 			}
 			return

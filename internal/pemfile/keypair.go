@@ -42,7 +42,7 @@ func ParseKeyPair(cert, key File, now time.Time) (KeyPair, error) {
 	if err != nil {
 		return KeyPair{}, err
 	}
-	signers, err := key.keys()
+	signers, err := key.Keys()
 	if err != nil {
 		return KeyPair{}, err
 	}
@@ -50,7 +50,7 @@ func ParseKeyPair(cert, key File, now time.Time) (KeyPair, error) {
 	sortByPreference(certificates, now)
 	var best KeyPair
 	for _, one := range certificates {
-		i := slices.IndexFunc(signers, func(signer crypto.Signer) bool { return isKeyOf(signer, one) })
+		i := slices.IndexFunc(signers, func(signer crypto.Signer) bool { return IsKeyOf(signer, one) })
 		// A file that also has the key of the CA does not mean that the CA's certificate is to be presented.
 		if i >= 0 && (best.Key == nil || best.Chain[0].IsCA && !one.IsCA) {
 			best = KeyPair{Key: signers[i], Chain: chainOf(one, certificates, now)}
@@ -86,8 +86,8 @@ func (f File) EncryptedKeys() (keys [][]byte) {
 	return keys
 }
 
-// keys returns the usable private keys of the file. There is at least one, or an error.
-func (f File) keys() ([]crypto.Signer, error) {
+// Keys returns the usable private keys of the file. There is at least one, or an error.
+func (f File) Keys() ([]crypto.Signer, error) {
 	blocks, err := f.completeBlocks()
 	if err != nil {
 		return nil, err
@@ -132,7 +132,8 @@ func parseKey(der []byte) any {
 	return nil
 }
 
-func isKeyOf(signer crypto.Signer, one *x509.Certificate) bool {
+// IsKeyOf reports whether a certificate is for a key.
+func IsKeyOf(signer crypto.Signer, one *x509.Certificate) bool {
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
 	return ok && public.Equal(one.PublicKey)
 }

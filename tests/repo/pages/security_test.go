@@ -15,7 +15,7 @@ func TestSecureACluster(t *testing.T) {
 	r := newReader(t)
 	r.run("node-1", "chronik-server topic create orders invoices && seq 10 | chronik-server write orders")
 	text := r.open("security.md")
-	r.run("node-1", r.remoteShell()+strings.Replace(block(text, "sh"), "=DNS:", "=IP:127.0.0.1,DNS:", 1))
+	r.run("node-1", r.remoteShell()+strings.Replace(block(text, "sh"), "cert node ", "cert node --also 127.0.0.1 ", 1))
 
 	var anonymous []step
 	for _, s := range read(strings.Split(text, "\n")) {
