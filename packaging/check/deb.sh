@@ -12,7 +12,7 @@ dpkg --install "$package"
 asked
 systemd-analyze verify chronik.service
 [ "$(stat -c %U:%G:%a $configuration)" = root:chronik:640 ]
-grep -qx 'require_login = true' $configuration
+cmp $template $configuration
 chronik version
 bash -c 'source /usr/share/bash-completion/completions/chronik && complete -p chronik' >/dev/null
 
@@ -80,7 +80,7 @@ grep -q "$configuration was deleted" /run/said
 [ -e /var/lib/chronik/meta.properties ] # records are nobody's configuration
 
 # In earlier packages the configuration is a conffile. Edited or not, it outlives an upgrade and a removal.
-grep -v -e ^require_login -e ^disconnect_revoked "$contents/$template" >"$contents/$configuration"
+grep -v '^#' "$contents/$template" >"$contents/$configuration"
 echo $configuration >"$contents/DEBIAN/conffiles"
 sed -i "s/^Version: .*/Version: 0~earlier-1/" "$contents/DEBIAN/control"
 dpkg-deb --build -Znone "$contents" "$contents.deb" >/dev/null

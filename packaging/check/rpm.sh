@@ -13,7 +13,6 @@ rm -rf /var/lib/chronik # of the trial before
 rpm --install --nodeps "$package"
 asked
 [ "$(stat -c %U:%G:%a $configuration)" = root:chronik:640 ]
-grep -qx 'require_login = true' $configuration
 systemctl enable --now chronik
 ready
 asked start

@@ -41,8 +41,12 @@ func TestAnInstalledNodeServesItsOwnMachineOnly(t *testing.T) {
 	if want := "127.0.0.1:9092"; settings.Bind.Kafka != want {
 		t.Errorf("got %s for clients, want %s", settings.Bind.Kafka, want)
 	}
-	if !settings.Admin.RequireLogin || !settings.Access.DisconnectRevoked {
-		t.Error("a new installation lacks admin.require_login or access.disconnect_revoked")
+}
+
+func TestAnInstalledNodeHasTheAccessDefaultsOfTheProgram(t *testing.T) {
+	got, want := load(t, read(t, "linux/chronik.toml")), load(t, "bind.kafka = '127.0.0.1'")
+	if !reflect.DeepEqual(got.Admin, want.Admin) || !reflect.DeepEqual(got.Access, want.Access) {
+		t.Errorf("got %+v and %+v, want %+v and %+v", got.Admin, got.Access, want.Admin, want.Access)
 	}
 }
 
