@@ -51,6 +51,10 @@ volumes:
 configs:
   settings:
     content: |
+      # Port 5001 is not published, but with "none" any container in this network can act as a node. To prevent
+      # that, put CHRONIK_PEER_SECRET into a file .env beside this one. "openssl rand -hex 32" makes a secret.
+      peer_secret = "${CHRONIK_PEER_SECRET:-none}"
+
       [bind]
       kafka = "0.0.0.0:9092"
 
