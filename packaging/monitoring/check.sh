@@ -29,6 +29,7 @@ fi
 
 if command -v promtool >/dev/null; then
   promtool check config prometheus.yml
+  promtool check config --syntax-only <(sed -E 's/# (scheme|tls_config|basic_auth):/\1:/' prometheus.yml)
   promtool check rules alloy.yml
   promtool test rules alerts_test.yml
 else

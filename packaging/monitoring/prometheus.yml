@@ -1,5 +1,13 @@
 # Scrapes the three nodes of a cluster that runs on this machine: put the addresses of your own in their place
 # (bind.metrics of each node; port 10000 + node id by default), and the name of your cluster.
+#
+# For a cluster with logins, create a user:
+#
+#     chronik-server user set prometheus
+#     chronik-server acl allow prometheus describe cluster
+#
+# Put its password into chronik.password and the CA of admin.tls into ca.pem, both beside this file. Then remove the #
+# before scheme, tls_config and basic_auth in both jobs, and write the targets with the hosts that their certificates name.
 global:
   scrape_interval: 15s
 
@@ -10,6 +18,9 @@ rule_files:
 scrape_configs:
   # The nodes: disks, links, requests, and what goes in and out of topics.
   - job_name: chronik
+    # scheme: https
+    # tls_config: {ca_file: ca.pem}
+    # basic_auth: {username: prometheus, password_file: chronik.password}
     static_configs:
       - targets: ["127.0.0.1:10001", "127.0.0.1:10002", "127.0.0.1:10003"]
 
@@ -18,6 +29,9 @@ scrape_configs:
   # series of a partition goes on when another node leads it.
   - job_name: chronik-kafka
     metrics_path: /metrics/kafka
+    # scheme: https
+    # tls_config: {ca_file: ca.pem}
+    # basic_auth: {username: prometheus, password_file: chronik.password}
     static_configs:
       - targets: ["127.0.0.1:10001", "127.0.0.1:10002", "127.0.0.1:10003"]
     metric_relabel_configs:
