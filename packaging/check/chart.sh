@@ -11,7 +11,7 @@ tar --extract --gzip --file "$(echo "$1"/chronik-*-linux-*.tar.gz)" --directory 
 tar --extract --gzip --file "$chart" --directory "$work" --strip-components 1 chronik/values-production.yaml
 cd "$work"
 
-helm lint --quiet --strict "$chart"
+helm lint --quiet --strict "$chart" --set secrets.peer=orders-peers
 
 # All names lead to one address of this network. It is no loopback address, so its requests count as another pod's.
 machine=192.0.2.1
@@ -29,6 +29,7 @@ render() {
     sed "s/\"//g; s/\$(HOST_IP)/$machine/g; s#=/data/#=data/#")
   pod=(env --ignore-environment "${variables[@]}" CHRONIK_CONFIG=chronik.toml CHRONIK_NODE_ID=1
     CHRONIK_ACCESS_FIRST_USER=admin:password CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB)
+  if grep -q 'key: CHRONIK_PEER_SECRET' release.yaml; then pod+=(CHRONIK_PEER_SECRET=the-secret-of-the-nodes); fi
 }
 
 # says TEXT COMMAND...: the output of the command has to contain the text.
@@ -51,11 +52,12 @@ start() {
 stop() { kill "$node"; wait "$node"; rm -r data; }
 status() { curl --silent --noproxy '*' --max-time 60 --output /dev/null --write-out '%{http_code}' "$@"; }
 
-render
+says secrets.peer helm template orders "$chart"
+render --set secrets.peer=orders-peers
 "${pod[@]}" ./chronik config check
 
 echo "-- logins without TLS, and NodePorts"
-logins=(--set external.type=NodePort --set-string settings='
+listeners='
 [[listeners]]
 name = "internal"
 bind = ":9092"
@@ -63,24 +65,26 @@ sasl = ["SCRAM-SHA-512"]
 [[listeners]]
 name = "external"
 bind = ":9094"
-sasl = ["SCRAM-SHA-512"]')
+sasl = ["SCRAM-SHA-512"]'
+logins=(--set 'external.type=NodePort,secrets.peer=orders-peers'
+  --set-string "settings=admin.public_metrics = false$listeners")
 render "${logins[@]}" --set nodes=5
 says "advertise = \"$machine:30005\"" "${pod[@]}" CHRONIK_NODE_ID=5 ./chronik config show
 render "${logins[@]}" --set nodes=1
 start
 says 200 status $machine:10001/metrics
-says 200 status $machine:10001/metrics/kafka
+says 403 status $machine:10001/metrics/kafka
 says 403 status $machine:10001/login
 says 403 status --user admin:password $machine:10001/admin/log
 says 401 status localhost:10001/admin/log
 says 200 status --user admin:password localhost:10001/admin/log
 stop
 
-echo "-- the upgrade of a release without the secure defaults"
-render "${logins[@]}" --set nodes=1 --is-upgrade
+echo "-- public metrics"
+render "${logins[@]}" --set nodes=1 --set-string "settings=admin.public_metrics = true$listeners"
 start
-says 200 status $machine:10001/login
-says 200 status localhost:10001/admin/log
+says 200 status $machine:10001/metrics/kafka
+says 403 status $machine:10001/login
 stop
 
 echo "-- the certificate and the values of the guide"

@@ -7,7 +7,7 @@ import (
 
 const (
 	openExternal  = "bind.kafka = ':9092'\n[[listeners]]\nname = 'external'\nbind = ':9094'\n"
-	scramExternal = openExternal + "sasl = ['SCRAM-SHA-512']\n"
+	scramExternal = "admin.public_metrics = true\n" + openExternal + "sasl = ['SCRAM-SHA-512']\n"
 )
 
 // variable returns the value of an environment variable in a StatefulSet, or nil.
@@ -81,10 +81,10 @@ func TestExternalAccessThatIsOpenOrCannotWorkIsRefused(t *testing.T) {
 	for _, c := range []struct{ want, settings, values string }{
 		{"no [[listeners]] with the name", "", ""},
 		{"has no authentication", openExternal, ""},
-		{"in clear text", openExternal + "sasl = 'plain'", ""},
+		{"in clear text", strings.Replace(scramExternal, "['SCRAM-SHA-512']", "'plain'", 1), ""},
 		{"", openExternal, "external.allowInsecure=true"},
 		{"on all addresses", strings.Replace(scramExternal, ":9094", "127.0.0.1:9094", 1), ""},
-		{"need a listener too", strings.TrimPrefix(scramExternal, "bind.kafka = ':9092'"), ""},
+		{"need a listener too", strings.Replace(scramExternal, "bind.kafka = ':9092'", "", 1), ""},
 		{"node 1 needs the name", scramExternal, "external.type=LoadBalancer"},
 		{"both have k.example:9094", scramExternal, "external.type=LoadBalancer,external.host=k.example"},
 		{"both have port 30001", scramExternal, "external.nodes.2.port=30001"},

@@ -28,6 +28,7 @@ func discovery() map[string]any {
 	for group, kind := range map[string]string{
 		"apps": "StatefulSet", "policy": "PodDisruptionBudget", "networking.k8s.io": "NetworkPolicy",
 		"batch": "Job", "rbac.authorization.k8s.io": "ClusterRole ClusterRoleBinding",
+		"monitoring.coreos.com": "ServiceMonitor",
 	} {
 		groups = append(groups, object{"name": group, "versions": []object{{"groupVersion": group + "/v1", "version": "v1"}}})
 		documents["/apis/"+group+"/v1"] = resources(group+"/v1", strings.Fields(kind)...)
@@ -39,6 +40,7 @@ func discovery() map[string]any {
 // existing returns the flags with which Helm's lookup finds some objects, in a mock of the Kubernetes API.
 func existing(t *testing.T, objects ...object) []string {
 	answers := discovery()
+	answers["/api/v1/namespaces/shop/configmaps"] = object{"apiVersion": "v1", "kind": "ConfigMapList", "items": []any{}}
 	for _, one := range objects {
 		path := fmt.Sprintf("/apis/%s/namespaces/shop/%ss/%s", one["apiVersion"], one["kind"], one.at("metadata.name"))
 		answers[strings.ToLower(strings.Replace(path, "/apis/v1/", "/api/v1/", 1))] = one
@@ -64,44 +66,6 @@ func existing(t *testing.T, objects ...object) []string {
 
 func stored(kind, name string, data object) object {
 	return object{"apiVersion": "v1", "kind": kind, "metadata": map[string]any{"name": name}, "data": data}
-}
-
-func TestSecureDefaultsAreForNewInstallationsAndOutliveUpgrades(t *testing.T) {
-	step := func(what string, want any, before object, flags ...string) object {
-		if before != nil {
-			flags = append(append(flags, "--is-upgrade"), existing(t, before)...)
-		}
-		objects, refusal := render(t, flags...)
-		if refusal != "" {
-			t.Fatalf("%s: %s", what, refusal)
-		}
-		for _, name := range []string{"ADMIN_REQUIRE_LOGIN", "ADMIN_REQUIRE_TLS", "ACCESS_DISCONNECT_REVOKED"} {
-			if got := objects["StatefulSet orders"].variable("CHRONIK_" + name); got != want {
-				t.Errorf("%s: got %v for %s, want %v", what, got, name, want)
-			}
-		}
-		return objects["ConfigMap orders"]
-	}
-	release := step("installation", "true", nil)
-	release = step("its upgrade", "true", release)
-	step("turned off", nil, release, "--set=secureDefaults=false")
-
-	release = step("upgrade from a chart without them", nil, stored("ConfigMap", "orders", nil), "--set=secureDefaults=null")
-	release = step("the next upgrade", nil, release)
-	step("turned on", "true", release, "--set=secureDefaults=true")
-
-	step("settings decide", nil, nil,
-		settings("access.disconnect_revoked = false\n[admin]\nrequire_login = false\nrequire_tls = false"))
-}
-
-func TestSecureDefaultsDoNotOverrideTheSecretWithSettings(t *testing.T) {
-	flags := existing(t, stored("Secret", "a", object{"CHRONIK_ADMIN_PUBLIC_METRICS": "ZmFsc2U="}))
-	for secret, want := range map[string]any{"a": nil, "missing": "true"} {
-		set := nodes(t, append(flags, "--set=secrets.settings="+secret)...)
-		if got := set.variable("CHRONIK_ADMIN_PUBLIC_METRICS"); got != want {
-			t.Errorf("with the Secret %s: got %v, want %v", secret, got, want)
-		}
-	}
 }
 
 func TestPodsRestartWhenASecretChanges(t *testing.T) {
@@ -130,9 +94,9 @@ func TestPodsRestartWhenASecretChanges(t *testing.T) {
 
 func TestPodsGetTheirAccountSecretsAndPlacement(t *testing.T) {
 	const pod = "spec.template.spec."
-	nodes(t, "--set=zones.source=none").expect(t, map[string]any{pod + "serviceAccountName": nil, container + "envFrom": nil})
+	nodes(t, "--set=zones.source=none,secrets.peer=p").expect(t, map[string]any{pod + "serviceAccountName": nil, container + "envFrom": nil})
 	objects, refusal := render(t, "--set=serviceAccount.annotations.role=r,secrets.settings=a,secrets.values.KEY=old,"+
-		"tolerations[0].key=kafka,nodeSelector.disk=ssd,affinity.nodeAffinity.a=b,priorityClassName=high,"+
+		"secrets.peer=p,tolerations[0].key=kafka,nodeSelector.disk=ssd,affinity.nodeAffinity.a=b,priorityClassName=high,"+
 		"topologySpreadConstraints[0].topologyKey=zone,podLabels.team=t,podAnnotations.a=b,annotations.c=d")
 	if refusal != "" {
 		t.Fatal(refusal)

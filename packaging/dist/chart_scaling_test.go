@@ -23,7 +23,8 @@ func upgraded(t *testing.T, release map[string]object, values string, others ...
 	t.Helper()
 	set := maps.Clone(release["StatefulSet orders"])
 	set["status"] = object{"readyReplicas": set.at("spec.replicas")}
-	flags := existing(t, append([]object{set, release["ConfigMap orders"]}, others...)...)
+	found := []object{set, release["ConfigMap orders"], release["Secret orders-peers"]}
+	flags := existing(t, append(slices.DeleteFunc(found, func(o object) bool { return o == nil }), others...)...)
 	return rendered(t, append(flags, "--is-upgrade", "--set="+values)...)
 }
 
@@ -61,7 +62,7 @@ func TestTheHookRunsWheneverTheNodesMayDiffer(t *testing.T) {
 		release map[string]object
 		want    string
 	}{
-		"without lookup":  {three, always},
+		"without lookup":  {rendered(t, offline, "--set=secrets.peer=p"), always},
 		"another number":  {upgraded(t, three, "nodes=4,image.tag=v9"), always},
 		"the same number": {upgraded(t, three, "replicas=3"), "pre-rollback"},
 		"a remaining Job": {upgraded(t, three, "replicas=3", three["Job orders-scale"]), always},

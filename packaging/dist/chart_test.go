@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,12 +46,18 @@ func render(t *testing.T, flags ...string) (objects map[string]object, refusal s
 	return renderChart(t, chartDir, flags...)
 }
 
-// renderChart is render for any chart.
+// offline is the flag with which Helm's lookup finds nothing, as in a tool that only renders templates.
+const offline = "--dry-run=client"
+
+// renderChart is render for any chart. Unless a flag says otherwise, Helm finds an empty Kubernetes.
 func renderChart(t *testing.T, chart string, flags ...string) (objects map[string]object, refusal string) {
 	t.Helper()
 	helm, err := exec.LookPath("helm")
 	if err != nil {
 		t.Skip("there is no helm; packaging/check.sh installs it")
+	}
+	if !slices.ContainsFunc(flags, func(flag string) bool { return strings.HasPrefix(flag, "--dry-run") }) {
+		flags = append(existing(t), flags...)
 	}
 	var said bytes.Buffer
 	command := exec.Command(helm, append([]string{"template", "orders", chart, "--namespace", "shop"}, flags...)...)
@@ -143,7 +150,7 @@ func TestValuesThatCannotWorkTogetherAreRefused(t *testing.T) {
 // Each listener that is reachable has its port on both Services, and no port leads nowhere. All may use it, but only
 // nodes the one for nodes.
 func TestServicesLeadToTheListeners(t *testing.T) {
-	const listener = "[[listeners]]\nname = 'safe'\nbind = '0.0.0.0:%s'\nsasl = ['SCRAM-SHA-512']\n"
+	const listener = "[[listeners]]\nname = 'other'\nbind = '0.0.0.0:%s'\n"
 	const local = "[[listeners]]\nname = 'here'\nbind = '127.0.0.1:9095'\n"
 	for _, one := range []struct {
 		settings string
@@ -183,7 +190,7 @@ func TestServicesLeadToTheListeners(t *testing.T) {
 func TestAnUpgradeMayLackValues(t *testing.T) {
 	for _, value := range []string{
 		"settings", "secrets", "secrets.settings", "secrets.files", "resources", "image.tag", "image.pullSecrets",
-		"storage.class", "secureDefaults", "external", "serviceAccount", "env", "podLabels", "tolerations", "zones",
+		"storage.class", "secrets.peer", "external", "serviceAccount", "env", "podLabels", "tolerations", "zones",
 		"nameOverride", "fullnameOverride", "useGlobals", "extraVolumes", "extraVolumeMounts", "podSecurityContext",
 		"securityContext", "serviceMonitor",
 	} {

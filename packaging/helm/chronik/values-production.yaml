@@ -8,7 +8,6 @@ resources:
   requests: {cpu: "2", memory: 8Gi}
   limits: {memory: 8Gi}
 
-secureDefaults: true
 secrets: {settings: orders-settings, files: orders-tls}
 
 external:

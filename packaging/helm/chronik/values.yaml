@@ -52,7 +52,7 @@ resources:
     memory: 2Gi
 
 # Settings as in chronik.toml, all but the nodes and their addresses: docs/reference/settings.md. The Services get the ports
-# of [[listeners]].
+# of [[listeners]]. With logins and without admin.tls, choose how metrics are scraped: docs/reference/helm-chart.md#logins.
 # settings: |
 #   [log]
 #   retention_time = "3d"
@@ -63,22 +63,19 @@ registry:
   enabled: false
 
 secrets:
-  # Name of a Secret whose entries are settings, such as CHRONIK_PEER_SECRET, CHRONIK_ACCESS_FIRST_USER and
-  # CHRONIK_ADMIN_API_KEY.
+  # Name of a Secret whose entries are settings, such as CHRONIK_ACCESS_FIRST_USER and CHRONIK_ADMIN_API_KEY.
   settings: ""
   # Name of a Secret whose entries are files, such as tls.crt. They are in /secrets, for settings to name. With
   # admin.tls.clients = "required" the certificate of admin.tls has to be one for clients, too: probes show it.
   files: ""
-  # Secret settings for a Secret that the chart creates, such as CHRONIK_PEER_SECRET: "...". They take precedence over
+  # Name of a Secret with the entry CHRONIK_PEER_SECRET; it may be that of secrets.settings. If it is empty, and the nodes
+  # have neither peer_tls nor peer_secret, the chart generates a secret. That does not work with "helm template" or Argo CD.
+  peer: ""
+  # Secret settings for a Secret that the chart creates, such as CHRONIK_ADMIN_API_KEY: "...". They take precedence over
   # those of secrets.settings. Helm stores them with the release.
   values: {}
   # Whether "helm upgrade" restarts the nodes if one of these Secrets has changed.
   restartOnChange: true
-
-# Turns on admin.require_login, admin.require_tls and access.disconnect_revoked, unless settings has them. They have no
-# effect without authentication or ACLs. With auto they are on in a new installation, and an upgrade keeps what the release has.
-# Tools that only run "helm template", such as Argo CD, cannot tell the two apart: set true or false there.
-secureDefaults: auto
 
 # Access for clients outside of Kubernetes, through one Service for each node. {id} stands for the node's number.
 external:

@@ -20,12 +20,14 @@ type release struct {
 	ctx               context.Context
 	dir               string
 	kafka, raft, http string // ports
+	secret            string // peer_secret
 	volumes           map[int]string
 	pods              map[int]*node.Process
 }
 
 func newRelease(t *testing.T) *release {
 	r := &release{T: t, ctx: bounded(t), dir: t.TempDir(), volumes: map[int]string{}, pods: map[int]*node.Process{}}
+	r.secret = "the-secret-of-the-nodes"
 	for _, port := range []*string{&r.kafka, &r.raft, &r.http} {
 		_, *port, _ = net.SplitHostPort(free(t))
 	}
@@ -37,8 +39,8 @@ func at(id any, port string) string { return fmt.Sprintf("127.0.0.%v:%s", id, po
 // configure writes the ConfigMap.
 func (r *release) configure(replicas int) {
 	text := fmt.Appendf(nil, "kubernetes.pod_address = %q\nreconciler.maintenance_on_stop = true\n"+
-		"peer_secret = 'the-secret-of-the-nodes'\nstorage.reserve_bytes = 0\nstorage.wal_file_bytes = '4MiB'\n"+
-		"limits.peer_silence = %q\n", at("{id}", r.raft), node.Deadline)
+		"peer_secret = %q\nstorage.reserve_bytes = 0\nstorage.wal_file_bytes = '4MiB'\n"+
+		"limits.peer_silence = %q\n", at("{id}", r.raft), r.secret, node.Deadline)
 	for id := 1; id <= replicas; id++ {
 		text = fmt.Appendf(text, "[[peers]]\nid = %d\nkafka = %q\nraft = %q\n", id, at(id, r.kafka), at(id, r.raft))
 	}
@@ -105,6 +107,34 @@ func (r *release) exits(id, setAside int) {
 	if found, _ := filepath.Glob(r.volumes[id] + "/.removed-*/meta.properties"); len(found) != setAside {
 		r.Fatalf("got %q, want %d:\n%s", found, setAside, r.pods[id].Log())
 	}
+}
+
+// Each upgrade adds a pod, which has the next stage of the chart's peer secret, beside pods with the stage
+// before. The hook runs before the upgrade, so it has the stage before too.
+func TestPodsJoinWhileThePeerSecretIsIntroduced(t *testing.T) {
+	t.Parallel()
+	r := newRelease(t)
+	secret := r.secret
+	r.secret = "none"
+	r.configure(2)
+	r.launch(1)
+	r.launch(2)
+	r.healthy(2)
+	for i, stage := range []string{secret + " none", secret} {
+		replicas := 3 + i
+		r.run(fmt.Sprint("kubernetes scale ", replicas), 0, fmt.Sprint("ready for ", replicas))
+		r.secret = stage
+		r.configure(replicas)
+		for id := replicas; id >= 1; id-- {
+			if pod := r.pods[id]; pod != nil {
+				pod.Kill()
+				r.exits(id, 0)
+			}
+			r.launch(id)
+			r.healthy(replicas)
+		}
+	}
+	r.run("kubernetes scale 5 --wait 0s", 1, "cannot scale", "CHRONIK_PEER_SECRET=none")
 }
 
 func TestTheHookScalesUpAndDownAndUpAgain(t *testing.T) {

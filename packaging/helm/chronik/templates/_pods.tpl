@@ -60,9 +60,13 @@ the machine of a node, and a Secret or a ConfigMap may not exist before an insta
 {{- dict "volumes" $volumes "mounts" $mounts | toJson -}}
 {{- end }}
 
-{{/* The names of the Secrets with settings, as JSON. */}}
+{{/*
+The names of the Secrets with settings, as JSON. The generated peer secret is first, so that it yields to one in a Secret
+that did not exist yet when the chart was rendered.
+*/}}
 {{- define "chronik.settingsSecrets" -}}
-{{- list (.Values.secrets).settings (and (.Values.secrets).values (print (include "chronik.fullname" .) "-values")) | compact | toJson -}}
+{{- list (and (include "chronik.peerSecret.isGenerated" .) (include "chronik.peerSecret.name" .)) (.Values.secrets).settings
+  (and (.Values.secrets).values (print (include "chronik.fullname" .) "-values")) | compact | toJson -}}
 {{- end }}
 
 {{/* "true" if the image is known to have "cluster live" and "cluster can-stop", which came with 0.4.0, or nothing. */}}

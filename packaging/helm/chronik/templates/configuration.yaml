@@ -5,7 +5,9 @@ metadata:
   name: {{ include "chronik.fullname" . }}
   labels: {{- include "chronik.labels" . | nindent 4 }}
   annotations:
-    chronik/secure-defaults: {{ include "chronik.secureDefaults" . | quote }}
+    {{- with include "chronik.peerSecret.stage" . }}
+    chronik/peer-secret: {{ . }}
+    {{- end }}
     chronik/zones: {{ include "chronik.zones.source" . }}
     {{- if include "chronik.imageIsCurrent" . }}
     chronik/replicas: {{ include "chronik.replicas" . | quote }}

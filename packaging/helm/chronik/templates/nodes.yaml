@@ -1,5 +1,6 @@
 {{- if include "chronik.enabled" . -}}
 {{- include "chronik.checkName" . -}}
+{{- include "chronik.checkSecurity" . -}}
 {{- $zones := include "chronik.zones.source" . -}}
 {{- $hasProbes := include "chronik.imageHasProbes" . -}}
 {{- $stopWait := .Values.stopWaitSeconds | default 3600 | int -}}
@@ -37,6 +38,9 @@ spec:
         {{- end }}
         {{- with include "chronik.secrets.checksum" . }}
         checksum/secrets: {{ quote . }}
+        {{- end }}
+        {{- with include "chronik.peerSecret.stage" . }}
+        chronik/peer-secret: {{ . }}
         {{- end }}
         {{- with (.Values.serviceAccount).annotations }}
         # A pod gets its cloud role when it is created.
@@ -133,7 +137,12 @@ spec:
             - name: CHRONIK_RECONCILER_MAINTENANCE_ON_STOP
               value: "true"
             {{- end }}
-            {{- with print (include "chronik.secureDefaults.env" .) (include "chronik.external.env" .) }}
+            {{- with (.Values.secrets).peer }}
+            - name: CHRONIK_PEER_SECRET
+              valueFrom:
+                secretKeyRef: {name: {{ quote . }}, key: CHRONIK_PEER_SECRET}
+            {{- end }}
+            {{- with include "chronik.external.env" . }}
             {{- trim . | nindent 12 }}
             {{- end }}
             {{- with .Values.env }}
@@ -191,14 +200,10 @@ spec:
             preStop:
               exec:
                 # Other replicas may be out of sync when this node is stopped: another machine may have failed.
-                {{- $mayNeedLogin := or (eq (include "chronik.secureDefaults" .) "true") (toJson .Values | lower | contains "require_login") }}
                 {{- if $hasProbes }}
                 command: [/usr/bin/chronik-server, cluster, can-stop, --wait, {{ $stopWait }}s, --delay, 5s]
-                {{- else if $mayNeedLogin }}
-                command: [/usr/bin/chronik-server, cluster, ready, --healthy, --wait, 60s]
                 {{- else }}
-                # The image may be older than the chart, and lack "ready --healthy".
-                command: [/usr/bin/chronik-server, cluster, status, --wait, 60s]
+                command: [/usr/bin/chronik-server, cluster, ready, --healthy, --wait, 60s]
                 {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:

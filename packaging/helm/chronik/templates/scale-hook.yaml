@@ -37,6 +37,11 @@ spec:
           env:
             - {name: CHRONIK_CONFIG, value: /etc/chronik/chronik.toml}
             - {name: CHRONIK_NODE_ID, value: "1"}
+            {{- with (.Values.secrets).peer }}
+            - name: CHRONIK_PEER_SECRET
+              valueFrom:
+                secretKeyRef: {name: {{ quote . }}, key: CHRONIK_PEER_SECRET, optional: true}
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
