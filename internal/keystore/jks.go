@@ -33,7 +33,7 @@ func fromJKS(content []byte, passwords Passwords, wanted selection) (text []byte
 	}
 	for _, alias := range store.Aliases() {
 		if trusted, err := store.GetTrustedCertificateEntry(alias); err == nil {
-			text = appendPEM(text, "CERTIFICATE", trusted.Certificate.Content)
+			text = appendTrusted(text, trusted.Certificate.Content, wanted)
 			continue
 		}
 		chain, _ := store.GetPrivateKeyEntryCertificateChain(alias) // There is no third kind of entry.
@@ -55,7 +55,7 @@ func fromJKS(content []byte, passwords Passwords, wanted selection) (text []byte
 		}
 	}
 	if text == nil {
-		return nil, errors.New("the JKS store has no entries")
+		return nil, errors.New("the JKS store has no usable entries")
 	}
 	return text, nil
 }

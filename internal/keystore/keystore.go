@@ -27,18 +27,18 @@ const (
 	serverCAs
 )
 
-// Keys returns the private keys of a file, and all its certificates.
+// Keys returns the private keys of a file, and what Certificates returns.
 func Keys(file pemfile.File, passwords Passwords) (pemfile.File, error) {
 	return convert(file, passwords, keysAndCertificates)
 }
 
-// Certificates returns all certificates of a file.
+// Certificates returns all certificates of a file, except for trusted entries that cannot be parsed.
 func Certificates(file pemfile.File, password string) (pemfile.File, error) {
 	return convert(file, Passwords{Store: password}, allCertificates)
 }
 
 // Trusted returns the certificates that Java trusts if the file is its trust store: the trusted entries, and
-// the certificate of each key without its issuers. A JKS store needs no password for that.
+// the certificate of each key without its issuers. That needs a password only if they are encrypted.
 func Trusted(file pemfile.File, password string) (pemfile.File, error) {
 	return convert(file, Passwords{Store: password}, trustedOnly)
 }
@@ -59,7 +59,7 @@ func convert(file pemfile.File, passwords Passwords, wanted selection) (_ pemfil
 	case bytes.HasPrefix(file.Text, []byte(jksMagic)):
 		file.Text, err = fromJKS(file.Text, passwords, wanted)
 	case isPKCS12(file.Text):
-		file.Text, err = fromPKCS12(file.Text, passwords.Store, wanted)
+		file.Text, err = fromPKCS12(file.Text, passwords, wanted)
 	case wanted == keysAndCertificates && passwords != Passwords{}:
 		file.Text, err = decryptKeys(file, cmp.Or(passwords.Key, passwords.Store))
 	}
@@ -74,6 +74,9 @@ func decryptKeys(file pemfile.File, password string) ([]byte, error) {
 	encrypted := file.EncryptedKeys()
 	var decrypted []byte
 	for _, der := range encrypted {
+		if err := checkWork(der); err != nil {
+			return nil, fmt.Errorf("the key cannot be decrypted: %w", err)
+		}
 		if key, err := pkcs8.ParsePKCS8PrivateKey(der, []byte(password)); err == nil {
 			if decrypted, err = appendKey(decrypted, key); err != nil {
 				return nil, err
@@ -90,6 +93,18 @@ func decryptKeys(file pemfile.File, password string) ([]byte, error) {
 func appendKey(text []byte, key any) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	return appendPEM(text, "PRIVATE KEY", der), err
+}
+
+// appendTrusted appends a trusted entry. One that cannot be parsed stays among the CAs, where pemfile skips
+// and reports it. Otherwise it is left out, because it would make the key of the same store unusable.
+func appendTrusted(text, der []byte, wanted selection) []byte {
+	block := appendPEM(nil, "CERTIFICATE", der)
+	if wanted == keysAndCertificates || wanted == allCertificates {
+		if _, err := (pemfile.File{Text: block}).Certificates(); err != nil {
+			return text
+		}
+	}
+	return append(text, block...)
 }
 
 func appendPEM(text []byte, label string, der []byte) []byte {

@@ -26,6 +26,9 @@ func read(t testing.TB, name string) pemfile.File {
 var keyStores = map[string]keystore.Passwords{
 	"keys.jks": {Store: "hush-störe", Key: "hush-këy"}, "keys.p12": {Store: "hush-store"},
 	"openssl.p12": {Store: "hush-store", Key: "hush-unused"}, "encrypted.pem": {Store: "hush-key"},
+	"ca-first.p12": {Store: "hush-store"}, "no-mac.p12": {Store: "hush-store"}, "legacy.p12": {Store: "hush-store"},
+	"sha384.p12": {Store: "hush-store"}, "rc2-128.p12": {Store: "hush-störe"}, "plain-key.p12": {Store: "hush-store"},
+	"odd-ca.p12": {Store: "hush-store"}, "odd-ca.jks": {Store: "hush-store"}, "scrypt.pem": {Key: "hush-key"},
 }
 
 func TestKeyStoresOfKeytoolAndOpenSSLAreRead(t *testing.T) {
@@ -65,6 +68,15 @@ func TestATrustStoreTrustsWhatJavaDoes(t *testing.T) {
 		{"openssl.p12", "hush-store", "node", keystore.Trusted},
 		{"openssl.p12", "hush-store", "ca node", keystore.ServerCAs},
 		{"keys.jks", "hush-störe", "ca node", keystore.Certificates},
+		{"ca-first.p12", "hush-store", "clients node", keystore.Trusted},
+		{"no-chain.p12", "hush-store", "ca node", keystore.Trusted},
+		{"two-keys.p12", "hush-store", "node second", keystore.Trusted},
+		{"legacy.p12", "hush-store", "clients node", keystore.Trusted},
+		{"no-mac.p12", "hush-store", "clients node", keystore.Trusted},
+		{"passwordless.p12", "", "ca", keystore.Trusted},
+		{"passwordless.p12", "hush-unused", "ca", keystore.Trusted},
+		{"plain-certificates.p12", "", "node", keystore.Trusted},
+		{"odd-ca.p12", "hush-store", "ca clients node", keystore.Certificates},
 	} {
 		file, err := test.convert(read(t, test.name), test.password)
 		if err != nil {
@@ -96,6 +108,8 @@ func TestAWrongPasswordIsNamedAndNotRepeated(t *testing.T) {
 	check(keystore.Keys(read(t, "keys.jks"), keystore.Passwords{Key: "hush-këy"}))
 	check(keystore.Trusted(read(t, "trust.jks"), "hush-wrong"))
 	check(keystore.Trusted(read(t, "trust.p12"), ""))
+	check(keystore.Trusted(read(t, "no-mac.p12"), ""))
+	check(keystore.Trusted(read(t, "plain-key.p12"), "hush-wrong"))
 }
 
 // A store may be read while it is written. A length of 4 GiB must not be allocated.
@@ -113,7 +127,6 @@ func TestEveryCutAndEveryWrongLengthOfAJKSStoreIsRefused(t *testing.T) {
 	}
 }
 
-// The fuzzer leaves out PKCS #12, where a file chooses how long the derivation of its keys takes.
 func FuzzJKS(f *testing.F) {
 	f.Add(read(f, "keys.jks").Text[4:])
 	f.Add(read(f, "trust.jks").Text[4:])

@@ -101,5 +101,4 @@ require (
 	google.golang.org/grpc v1.86.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 	gopkg.in/ini.v1 v1.68.0 // indirect
-	software.sslmate.com/src/go-pkcs12 v0.8.0 // indirect
 )

@@ -36,6 +36,7 @@ var releasedNames = []string{
 	"Standing", "Succession", "GetSuccession", "PartitionSuccession", // generated from the metadata's protobuf schema
 	"SimpleVisitor", "DoVisitExtensionRangeNode", // of protocompile
 	"Visit", "VisitAll", // of package flag
+	"Modern2023", "Modern2026", // of go-pkcs12
 }
 
 var (
