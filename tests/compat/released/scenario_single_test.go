@@ -52,7 +52,7 @@ func playSingleNode(s *scenario) {
 	playTransactions(s)
 	playMetrics(s)
 
-	s.start("B", bucketSettings)
+	s.start("B", bucketSettings+"admin.require_login = false\n")
 	playMove(s)
 
 	s.target = first

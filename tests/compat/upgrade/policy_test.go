@@ -40,7 +40,7 @@ func TestFilesThatDisagreeDeleteNothing(t *testing.T) {
 	// The release would delete by its own file whatever it happens to lead, so its retention never runs.
 	c := newReleased(t, withoutPolicy, "CHRONIK_LOG_RETENTION_CHECK_INTERVAL=24h",
 		"CHRONIK_TOPICS_PARTITIONS=5", "CHRONIK_LOG_RETENTION_BYTES=1GiB", "CHRONIK_ACCESS_OPEN_UNRULED=true",
-		"CHRONIK_RECONCILER_AUTOMATIC_MOVES=off")
+		"CHRONIK_RECONCILER_AUTOMATIC_MOVES=off", "CHRONIK_ADMIN_REQUIRE_LOGIN=false")
 	c.Expect("set admin.require_login|^client lacks a permission$")
 	c.Node(1).Env = []string{"CHRONIK_ACCESS_ACLS=false", "CHRONIK_LOG_RETENTION_TIME=1h"}
 	c.Node(2).Env = []string{"CHRONIK_ACCESS_ACLS=true", "CHRONIK_LOG_RETENTION_TIME=90d"}

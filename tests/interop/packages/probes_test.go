@@ -52,8 +52,8 @@ func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 	defer one.Kill()
 	chart := strings.ReplaceAll(read(t, "helm/chronik/templates/nodes.yaml"), "{{ $stopWait }}", "60")
 	commands := regexp.MustCompile(`command: \[/usr/bin/chronik-server, (.+)\]`).FindAllStringSubmatch(chart, -1)
-	if len(commands) != 6 {
-		t.Fatalf("the chart has commands %q, want three probes and three forms of the preStop hook", commands)
+	if len(commands) != 5 {
+		t.Fatalf("the chart has commands %q, want three probes and two forms of the preStop hook", commands)
 	}
 	for _, found := range commands {
 		command := exec.CommandContext(ctx, binary, strings.Split(found[1], ", ")...)

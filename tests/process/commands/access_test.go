@@ -126,7 +126,7 @@ func TestPermissionsByPurpose(t *testing.T) {
 	chronik(t, "topic", "delete", "ann-orders", "--yes").as("ann", secret).fails(t, 1, "TOPIC_AUTHORIZATION_FAILED")
 	chronik(t, "topic", "set", "ann-orders", "retention.ms=1d").as("ann", secret).fails(t, 1, "TOPIC_AUTHORIZATION_FAILED")
 	chronik(t, "topic", "create", "ann-more").as("ann", secret).fails(t, 1, "TOPIC_AUTHORIZATION_FAILED")
-	for _, refused := range [][]string{{"user", "list"}, {"acl", "list"}, {"acl", "allow", "ann", "admin"}, {"quota", "list"}} {
+	for _, refused := range [][]string{{"user", "list"}, {"acl", "list"}, {"acl", "allow", "ann", "admin", "--yes"}, {"quota", "list"}} {
 		chronik(t, refused...).as("ann", secret).fails(t, 1, "CLUSTER_AUTHORIZATION_FAILED", "an administrator can allow it")
 	}
 
@@ -159,7 +159,7 @@ func TestPermissionsByPurpose(t *testing.T) {
 func TestAnAdminMayDoEverything(t *testing.T) {
 	t.Parallel()
 	secret := joined(t, "boss")
-	if got := chronik(t, "acl", "allow", "boss", "admin").succeeds(t); got != "boss may do everything\n" {
+	if got := chronik(t, "acl", "allow", "boss", "admin", "--yes").succeeds(t); got != "boss may do everything\n" {
 		t.Errorf("got %q", got)
 	}
 	chronik(t, "user", "list").as("boss", secret).succeeds(t)

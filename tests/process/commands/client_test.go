@@ -32,7 +32,7 @@ func TestConnectedClientsAreListed(t *testing.T) {
 		BytesIn  int    `json:"bytes_in"`
 	}
 	list := func(arguments ...string) *call {
-		return chronik(t, append([]string{"client", "list"}, arguments...)...).with("CHRONIK_SERVER=")
+		return chronik(t, append([]string{"client", "list"}, arguments...)...).as(admin, password).with("CHRONIK_SERVER=")
 	}
 	list("-c", config, "--of", "visitor größe", "--json").decodes(t, &found)
 	if len(found) != 1 || found[0].Software != "some-software" || found[0].Version != "3.4" ||
@@ -43,5 +43,5 @@ func TestConnectedClientsAreListed(t *testing.T) {
 	if status != 0 || !strings.Contains(shown, `odd \x1b[2J name`) || !strings.Contains(shown, "some-software 3.4") {
 		t.Errorf("got %d, %q", status, shown)
 	}
-	list("-s", open).succeeds(t)
+	list("-s", safe).succeeds(t)
 }

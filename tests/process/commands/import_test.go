@@ -42,7 +42,7 @@ func TestImportingTopics(t *testing.T) {
 	aborted(t, "imported-orders")
 	committed(t, "imported-readers", "imported-orders")
 
-	move := []string{"import", "imported-*", "--from", open, "-s", target}
+	move := []string{"import", "imported-*", "--from", open, "-s", target, "--without", "acls"}
 	refused := chronik(t, move...).run(t)
 	if refused.status != 2 || !strings.Contains(refused.out, "imported-orders") || !strings.Contains(refused.errors, "--yes") {
 		t.Errorf("got %+v, want the plan and a question", refused)
@@ -136,8 +136,12 @@ func TestImportingBetweenLogins(t *testing.T) {
 	}
 	// The other way round the source wants the login.
 	target := another(t)
-	back := chronik(t, "import", "login-orders", "-s", target, "--from", safe, "--from-user", admin, "--yes")
-	back.with("CHRONIK_FROM_PASSWORD=" + password).succeeds(t)
+	back := []string{"import", "login-orders", "-s", target, "--from", safe, "--from-user", admin, "--yes"}
+	chronik(t, back...).with("CHRONIK_FROM_PASSWORD="+password).fails(t, 1, "the source has ACLs", "--without acls")
+	if got := chronik(t, "topic", "list", "-s", target).succeeds(t); strings.Contains(got, "login-orders") {
+		t.Errorf("a protected topic is in an open cluster: %s", got)
+	}
+	chronik(t, append(back, "--without", "acls")...).with("CHRONIK_FROM_PASSWORD=" + password).succeeds(t)
 	chronik(t, "import", "login-orders", "-s", target, "--from", safe, "--from-user", "x", "--yes").
 		with("CHRONIK_FROM_PASSWORD=wrong").fails(t, 1, "does not let")
 }

@@ -35,7 +35,8 @@ KAFKA_SSL_TRUSTSTORE_PASSWORD=hush-trust`,
 		if f.client("kafka", "", "write ledger"+trusting).run(t).status == 0 {
 			t.Errorf("%s: a client without a certificate can write", format)
 		}
-		f.expect(f.inContainer(environment, process.HTTP, "cluster status --wait 1m").succeeds(t), "healthy")
+		f.inContainer(environment, process.HTTP, "cluster ready --healthy --wait 1m").succeeds(t)
+		f.inContainer(environment, process.HTTP, "cluster status").fails(t, 1, "needs a login")
 		f.expect(f.inContainer(environment, process.HTTP, "topic list").succeeds(t), "ledger")
 		f.expect(f.inContainer(environment, process.HTTP, "config show").succeeds(t), `ca_password = "(set)"`)
 		f.expect(process.Log(), "no variable defines a user")

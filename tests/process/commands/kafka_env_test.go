@@ -169,7 +169,7 @@ CHRONIK_LISTENERS_CLIENTS_USERS=ann:hush`)[0].HTTP
 
 func TestKafkaEnvIsAppliedOrNamed(t *testing.T) {
 	f := composeFile{t, map[string]string{}}
-	nodes := f.up(nil, "CHRONIK_BIND=$kafka\nKAFKA_LOG_RETENTION_HOURS=-1\nKAFKA_LISTENERS=SASL_PLAINTEXT://$kafka")
+	nodes := f.up(nil, "CHRONIK_KAFKA_ENV=false\nCHRONIK_BIND=$kafka\nKAFKA_LOG_RETENTION_HOURS=-1\nKAFKA_LISTENERS=SASL_PLAINTEXT://$kafka")
 	f.expect(nodes[0].Log(), "NOT applied", "KAFKA_LISTENERS, KAFKA_LOG_RETENTION_HOURS")
 
 	command := func(line string) *call {
