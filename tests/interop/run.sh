@@ -53,7 +53,7 @@ launch() {
   env CHRONIK_LOG_RETENTION_CHECK_INTERVAL=1h \
     CHRONIK_GROUPS_INITIAL_REBALANCE_DELAY=500ms CHRONIK_GROUPS_CONSUMER_HEARTBEAT_INTERVAL=500ms \
     CHRONIK_ACCESS_ACLS=true CHRONIK_ACCESS_OPEN_UNRULED=true CHRONIK_REMOTE_URL="$work/bucket-$session" \
-    CHRONIK_GROUPS_CONSUMER_SESSION_TIME="$session" CHRONIK_BIND_METRICS=127.0.0.1:0 \
+    CHRONIK_GROUPS_CONSUMER_SESSION_TIME="$session" CHRONIK_BIND_METRICS=127.0.0.1:0 CHRONIK_ADMIN_PUBLIC_METRICS=true \
     ${peers:+CHRONIK_CLUSTER_PEERS="$peers"} \
     "$work/chronik-server" start --data-dir "$work/data$n-$session" "$@" >"$work/logs/node$n-$session.log" 2>&1 &
   brokers+=($!)

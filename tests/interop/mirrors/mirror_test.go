@@ -61,7 +61,7 @@ func follow(source side, nodes int) *pair {
 	t.Helper()
 	cluster := lab.New(t, lab.Options{
 		Binary: program, Nodes: nodes, Warnings: expectedWarnings,
-		Env: []string{"CHRONIK_ACCESS_ACLS=true", "CHRONIK_ACCESS_SUPER_USERS=User:ANONYMOUS"},
+		Env: []string{"CHRONIK_ACCESS_ACLS=true", "CHRONIK_ACCESS_SUPER_USERS=User:ANONYMOUS", "CHRONIK_ADMIN_REQUIRE_LOGIN=false"},
 	})
 	cluster.StartAll()
 	p := &pair{t, source, newSide(t, cluster.Node(1).Kafka), cluster}
