@@ -52,6 +52,7 @@ type Config struct {
 	loaded              bool
 	defaultListener     bool
 	dataDirWritten      string
+	secretFiles         []secretFile // only during Load
 	replicationDefaults replicationDefaults
 }
 

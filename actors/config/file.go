@@ -22,6 +22,7 @@ type tomlFile struct {
 	config   *Config
 	problems *problems
 	origins  origins
+	secrets  []secretPlace // those that the text has given so far
 
 	unnumbered bool // The text is not that of a file, so its origins have no line.
 }
@@ -105,7 +106,7 @@ func (f *tomlFile) keyValue(prefix string, node *unstable.Node) {
 		for inner := value.Children(); inner.Next(); {
 			f.keyValue(key+".", inner.Node())
 		}
-	default:
+	case !f.secret(node, "", key):
 		f.leaf(key, node)
 	}
 }

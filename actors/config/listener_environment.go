@@ -41,7 +41,14 @@ func (c *Config) applyListenerVariables(values map[string]string, from origins, 
 		known = append(known, listener.variable("advertise"))
 		for _, key := range listenerKeys {
 			name, entry := listener.variable(key), entryKey(listenersKey, i)
-			if known = append(known, name); values[name] == "" {
+			known = append(known, name)
+			if place := (secretPlace{listenersKey, i, key}); place.exists() {
+				known = append(known, name+fileVariableSuffix)
+				if c.applyFileVariable(place, name, values, found) {
+					from.add(entry, strings.TrimPrefix(from[entry]+", environment "+name+fileVariableSuffix, ", "))
+				}
+			}
+			if values[name] == "" {
 				continue
 			}
 			from.add(entry, strings.TrimPrefix(from[entry]+", environment "+name, ", "))
@@ -61,8 +68,8 @@ func (c *Config) applyListenerVariables(values map[string]string, from origins, 
 
 func (l *Listener) set(key, text string) error {
 	field, _ := fieldOf(reflect.ValueOf(l).Elem(), key) // The key is among listenerKeys.
-	if isSecretKey(reflect.TypeFor[Listener](), key) {
-		return setSecret(field, trim(text))
+	if place := (secretPlace{list: listenersKey, key: key}); place.exists() {
+		return setSecret(field, place.String(), text)
 	}
 	switch key {
 	case "sasl":

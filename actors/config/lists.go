@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2/unstable"
@@ -85,6 +84,7 @@ func (f *tomlFile) entryValue(entry reflect.Value, node *unstable.Node, name, re
 	key, value := name+"."+rest, node.Value()
 	field, found := fieldOf(entry, rest)
 	switch {
+	case f.secret(node, name, rest):
 	case !found:
 		f.unknown(node, key)
 	case field.Kind() == reflect.Struct && value.Kind == unstable.InlineTable:
@@ -101,22 +101,10 @@ func (f *tomlFile) entryValue(entry reflect.Value, node *unstable.Node, name, re
 			f.problems.add(f.origin(node), key, "takes a "+kind)
 			return
 		}
-		var err error
-		if isSecretKey(entry.Type(), rest) {
-			err = setSecret(field, trim(string(value.Data)))
-		} else {
-			err = setField(field, kind, clean(string(value.Data)))
-		}
-		if err != nil {
+		if err := setField(field, kind, clean(string(value.Data))); err != nil {
 			f.problems.add(f.origin(node), key, err.Error())
 		}
 	}
-}
-
-// isSecretKey reports whether a key of a list's entry holds a secret.
-func isSecretKey(entry reflect.Type, key string) bool {
-	isIt := func(s Setting) bool { return s.Key == key && s.isSecret }
-	return slices.ContainsFunc(describe(entry, nil, ""), isIt)
 }
 
 // texts sets a list of texts. One text with commas means the same.
@@ -169,7 +157,9 @@ func keysOf(t reflect.Type, prefix string) []string {
 	var keys []string
 	for i := range t.NumField() {
 		key := prefix + t.Field(i).Tag.Get("toml")
-		keys = append(keys, key)
+		if keys = append(keys, key); t.Field(i).Tag.Get("is") == "secret" {
+			keys = append(keys, key+fileKeySuffix)
+		}
 		if t.Field(i).Type.Kind() == reflect.Struct {
 			keys = append(keys, keysOf(t.Field(i).Type, key+".")...)
 		}

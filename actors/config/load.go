@@ -54,7 +54,8 @@ const maxFileBytes = 1 << 20
 
 // Load applies the file, the environment and the flags over the defaults, in that order, and returns the
 // completed configuration. The strings are warnings for the log, for example that localhost is advertised
-// because no address was configured. The error, if any, is an *Error that lists the problems.
+// because no address was configured. The error, if any, is an *Error that lists the problems. Load reads the
+// files that the sources name for secrets, such as peer_secret_file.
 func Load(source Source) (Config, []string, error) {
 	c := Default()
 	c.NodeID = notGiven
@@ -75,6 +76,7 @@ func Load(source Source) (Config, []string, error) {
 	notes := applyEnviron(&c, &source, &found)
 	applyFlags(&c, source.Flags, source.origins, &found)
 	c.expandPaths(variable(source.Environ, "HOME"), &found)
+	skipped := c.readSecretFiles(&source, &found)
 	if len(found) > 0 { // Values that did not parse would only cause further, confusing problems.
 		return c, notes, &Error{Problems: found}
 	}
@@ -88,7 +90,7 @@ func Load(source Source) (Config, []string, error) {
 		found = append(found, others.Problems...)
 	}
 	if len(found) > 0 {
-		err = &Error{Problems: found}
+		err = &Error{Problems: append(skipped, found...)}
 	}
 	return c, append(notes, more...), err
 }
@@ -121,6 +123,12 @@ func applyEnviron(c *Config, source *Source, found *problems) []string {
 	known := append([]string{pathVariable, peersVariable}, cliVariables...)
 	for _, s := range settings {
 		known = append(known, s.Env...)
+		if name := s.Env[0]; s.isSecret {
+			known = append(known, name+fileVariableSuffix)
+			if c.applyFileVariable(secretPlace{key: s.Key}, name, values, found) {
+				origins.add(s.Key, "environment "+name+fileVariableSuffix)
+			}
+		}
 		for _, name := range s.Env {
 			if value, ok := values[name]; ok {
 				origins.add(s.Key, "environment "+name)

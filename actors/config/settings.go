@@ -126,11 +126,8 @@ func (s Setting) set(c *Config, text string) error {
 		c.dataDirWritten = text
 	}
 	field := s.field(c)
-	switch {
-	case s.Key == firstUserKey: // blanks behind it belong to the password, which people type again as it is
-		return setSecret(field, strings.TrimRight(strings.TrimLeftFunc(text, invisible), "\r\n"))
-	case s.isSecret:
-		return setSecret(field, trim(text))
+	if s.isSecret {
+		return setSecret(field, s.Key, text)
 	}
 	err := setField(field, s.Kind, clean(text))
 	if err != nil && s.mayBeUnlimited() {
@@ -140,7 +137,12 @@ func (s Setting) set(c *Config, text string) error {
 }
 
 // setSecret accepts any visible text. Its errors do not contain the text, since errors end up in logs.
-func setSecret(field reflect.Value, text string) error {
+func setSecret(field reflect.Value, key, text string) error {
+	if key == firstUserKey { // Blanks behind it belong to the password, which people type again as it is.
+		text = strings.TrimRight(strings.TrimLeftFunc(text, invisible), "\r\n")
+	} else {
+		text = trim(text)
+	}
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		return errors.New("contains an invisible character; type it again")
 	}

@@ -18,7 +18,9 @@ func suggest(key string) (string, bool) {
 	}
 	var lastParts []string
 	for _, s := range settings {
-		names = append(names, s.Key)
+		if names = append(names, s.Key); s.isSecret {
+			names = append(names, s.Key+fileKeySuffix)
+		}
 		lastParts = append(lastParts, lastPart(s.Key))
 		if table, _, found := strings.Cut(s.Key, "."); found {
 			names = append(names, table)

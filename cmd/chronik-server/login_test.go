@@ -55,6 +55,12 @@ func TestCommandsLogInToTheHTTPListener(t *testing.T) {
 		expect(command+" --profile full", exitOK, "")
 		expect(strings.TrimSuffix(command, " --wait 1m")+" --profile kafka", exitFailed, "--ca")
 	}
+	keyFile := "CHRONIK_ADMIN_API_KEY_FILE=" + authority.File(t, t.TempDir(), "key", []byte(testKey+"\r\n"))
+	for _, command := range []string{"tree NODE", "tree URL"} {
+		expect(command, exitOK, "", keyFile)
+		expect(command, exitUsage, "key-not", keyFile+"-not")
+		expect(command, exitUsage, "keep one of them", keyFile, "CHRONIK_ADMIN_API_KEY="+testKey)
+	}
 	expect("cluster ready NODE", exitOK, "ready")
 	expect("cluster ready --healthy --wait 1m NODE", exitOK, "ready")
 	expect("cluster live NODE", exitOK, "live")

@@ -40,7 +40,7 @@ func Read(path string) (File, error) {
 	case err != nil:
 		return File{}, accessError(path, err)
 	case len(text) > maxFileBytes:
-		return File{}, fmt.Errorf("%s has more than %d bytes, too many for certificates", path, maxFileBytes)
+		return File{}, fmt.Errorf("%s has more than %d bytes; it cannot be the right file", path, maxFileBytes)
 	}
 	return File{Path: path, Text: text, Modified: info.ModTime()}, nil
 }

@@ -82,7 +82,14 @@ func (s *Session) nodeAt(address string, asUser bool) (*nodeapi.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	key := secretVariable(s.Environ, "CHRONIK_ADMIN_API_KEY")
+	const keyVariable, fileVariable = "CHRONIK_ADMIN_API_KEY", "CHRONIK_ADMIN_API_KEY_FILE"
+	key, file := secretVariable(s.Environ, keyVariable), config.Variable(s.Environ, fileVariable)
+	if key != "" && file != "" {
+		return nil, ops.Misuse("%s is given together with %s; keep one of them", fileVariable, keyVariable)
+	}
+	if err := readSecret(fileVariable, config.FilePath(file, s.Environ), &key); err != nil {
+		return nil, err
+	}
 	node := nodeapi.At(strings.TrimRight(at.String(), "/"), key, encryption)
 	return node, s.logInTo(node, asUser && key == "")
 }
