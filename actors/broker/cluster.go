@@ -44,7 +44,7 @@ func (r *resources) joinNetwork() (err error) {
 		Secret: known, Connections: int(settings.Limits.PeerConnections),
 		Queue: int64(settings.Limits.PeerQueue), Silence: settings.Limits.PeerSilence,
 		TLS: r.security.peer, Past: r.storage.home.Dir, Metrics: r.options.registry, Dial: r.options.dial(),
-		Transport: r.options.Transport, Health: r.health.Beat,
+		Transport: r.options.Transport, Health: r.health.Beat, AllowPlaintext: settings.PeerTLS.AllowPlaintext,
 	})
 	return nil
 }

@@ -62,7 +62,8 @@ func (c *Config) Complete() (notes []string, err error) {
 	for _, reason := range c.Access.UnusableSuperUsers() {
 		notes = append(notes, "access.super_users "+reason)
 	}
-	return slices.Concat(notes, c.overlappingLimits(), c.peerAuthWarnings(), c.AdminWarnings()), nil
+	return slices.Concat(notes, c.overlappingLimits(), c.peerAuthWarnings(), c.PeerTLSWarnings(),
+		c.AdminWarnings()), nil
 }
 
 // defaultProduceBurst makes room for the five requests that an idempotent producer has in flight, when each
@@ -82,7 +83,7 @@ func (l *Limits) completeBurst(memoryConfigured bool) {
 func (c *Config) peerAuthWarnings() []string {
 	host, _, _ := net.SplitHostPort(c.Bind.Raft)
 	address, _ := netip.ParseAddr(host)
-	if c.Bind.Raft == "" || address.IsLoopback() || c.PeerTLS != (PeerTLS{}) {
+	if c.Bind.Raft == "" || address.IsLoopback() || c.PeerTLS.IsRequired() {
 		return nil
 	}
 	switch known, _ := secret.Parse(c.PeerSecret); { // it was checked

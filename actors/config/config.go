@@ -22,7 +22,7 @@ type Config struct {
 
 	Bind       Bind      `toml:"bind"`
 	Advertise  Advertise `toml:"advertise"`
-	PeerSecret string    `toml:"peer_secret" scope:"node" is:"secret" help:"shared secret with which nodes authenticate each other when [peer_tls] is not set; during a rotation, the old and the new secret separated by a space, where the word none stands for nodes without a secret"`
+	PeerSecret string    `toml:"peer_secret" scope:"node" is:"secret" help:"shared secret with which nodes authenticate each other on connections without TLS; during a rotation, the old and the new secret separated by a space, where the word none stands for nodes without a secret"`
 
 	Listeners    []Listener   `toml:"listeners"`
 	Peers        []Peer       `toml:"peers"`
@@ -92,6 +92,8 @@ type PeerTLS struct {
 	Cert string `toml:"cert" scope:"node" is:"path" help:"PEM file or key store with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
 	Key  string `toml:"key" scope:"node" is:"path" help:"PEM file or key store with the private key of peer_tls.cert"`
 	CA   string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign the certificates of all nodes"`
+
+	AllowPlaintext bool `toml:"allow_plaintext" scope:"node" default:"false" help:"also connect with nodes that have no [peer_tls], so that TLS can be turned on or off node by node; they need peer_secret if it is set"`
 
 	JoinHosts string `toml:"join_hosts" scope:"node" help:"hosts, or patterns such as *.kafka.example, separated by commas: a certificate from peer_tls.ca for such a host lets a new node join without a login"`
 

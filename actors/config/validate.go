@@ -94,10 +94,6 @@ func (v validator) peerSecret(c *Config) {
 	if _, err := secret.Parse(c.PeerSecret); err != nil {
 		v.found.add("", "peer_secret", err.Error())
 	}
-	if c.PeerSecret != "" && c.PeerTLS != (PeerTLS{}) {
-		v.found.add("", "peer_secret", "has no use with [peer_tls], whose certificates say who is a node: leave "+
-			"one of them away")
-	}
 }
 
 func (v validator) groups(g *Groups) {

@@ -88,9 +88,6 @@ func (b *bulkConn) join(ctx context.Context, request wire.Item) error {
 		return err
 	}
 	context.AfterFunc(ctx, b.closeSocket)
-	if socket, _, err = b.credentials.ClientHandshake(ctx, b.address, socket); err != nil {
-		return err
-	}
 	if _, err := io.WriteString(socket, wire.BulkPreface); err != nil {
 		return err
 	}

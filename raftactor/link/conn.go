@@ -5,8 +5,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -31,11 +33,10 @@ const ioBuffer = 128 << 10
 // endpoint says how to reach a peer. All connections of a link share one, so they present the same
 // certificate even while it is rotated.
 type endpoint struct {
-	address     string
-	open        func(ctx context.Context, network, address string) (net.Conn, error)
-	secret      secret.Secret
-	credentials credentials.TransportCredentials
-	timeout     time.Duration // of the shared-secret handshake, unless the caller's context ends first
+	address string
+	options *Options
+	tls     *tls.Config   // nil until the first socket is open, and without Options.TLS
+	timeout time.Duration // of the shared-secret handshake, unless the caller's context ends first
 }
 
 // connection is a connection to a peer that can be closed without delay.
@@ -90,18 +91,31 @@ func (c *connection) closeSocket() {
 	}
 }
 
-// dial returns a socket that has passed the shared-secret handshake, if there is a secret.
+// dial returns an authenticated socket. It tries TLS, the secret and neither in this order, as far as the
+// options allow them. It goes on to the next only if the peer does not speak the protocol, and never after a
+// certificate or a secret was refused.
 func (c *connection) dial(ctx context.Context) (net.Conn, error) {
-	open := func() (net.Conn, error) { return c.keep(c.open(ctx, "tcp", c.address)) }
-	socket, err := open()
-	if err != nil || !c.secret.IsSet() {
+	c.key.Store(nil)
+	socket, err := c.open(ctx)
+	if err == nil && c.options.TLS != nil {
+		if socket, err = c.encrypt(ctx, socket); !lacksTLS(err) || !c.options.AllowPlaintext {
+			return socket, err
+		}
+		socket, err = c.open(ctx)
+	}
+	if err != nil || !c.options.Secret.IsSet() {
 		return socket, err
 	}
-	return c.authenticate(ctx, socket, open)
+	return c.authenticate(ctx, socket)
 }
 
-// keep stores a newly dialled socket for Close.
-func (c *connection) keep(socket net.Conn, err error) (net.Conn, error) {
+// open dials a socket, and stores it for Close.
+func (c *connection) open(ctx context.Context) (net.Conn, error) {
+	dial := c.options.Dial
+	if dial == nil {
+		dial = (&net.Dialer{KeepAliveConfig: tcpKeepAlive}).DialContext
+	}
+	socket, err := dial(ctx, "tcp", c.address)
 	if err != nil {
 		return nil, err
 	}
@@ -112,24 +126,43 @@ func (c *connection) keep(socket net.Conn, err error) (net.Conn, error) {
 	return socket, nil
 }
 
+// encrypt runs the TLS handshake on a new socket, which it closes after an error.
+func (c *connection) encrypt(ctx context.Context, socket net.Conn) (_ net.Conn, err error) {
+	if c.tls == nil {
+		if c.tls, err = newestOf(c.options.TLS, socket); err != nil {
+			c.closeSocket()
+			return nil, err
+		}
+	}
+	socket, _, err = credentials.NewTLS(c.tls).ClientHandshake(ctx, c.address, socket)
+	return socket, err
+}
+
+// lacksTLS reports whether a handshake has failed as it does with a peer without TLS, which answers with
+// other bytes or hangs up. A peer with TLS sends an alert if it refuses.
+func lacksTLS(err error) bool {
+	_, foreign := errors.AsType[tls.RecordHeaderError](err)
+	return foreign || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) ||
+		errors.Is(err, syscall.EPIPE)
+}
+
 // authenticate runs the shared-secret handshake on a new socket. A peer without a secret does not understand
 // it and disconnects. If such peers are allowed, it is dialled again without the handshake.
-func (c *connection) authenticate(
-	ctx context.Context, socket net.Conn, again func() (net.Conn, error),
-) (net.Conn, error) {
+func (c *connection) authenticate(ctx context.Context, socket net.Conn) (net.Conn, error) {
 	stop := context.AfterFunc(ctx, func() { _ = socket.Close() }) // aborts the handshake
 	defer stop()
-	key, err := c.secret.Dial(socket, c.timeout)
+	key, err := c.options.Secret.Dial(socket, c.timeout)
 	if err == nil {
 		c.key.Store(&key)
 		return socket, nil
 	}
 	_ = socket.Close() // it is of no use
 	none := errors.Is(err, secret.ErrNone)
-	if none && c.secret.IsOpen() {
-		return again()
+	if none && c.options.Secret.IsOpen() {
+		return c.open(ctx)
 	}
-	if none || errors.Is(err, secret.ErrOther) || errors.Is(err, secret.ErrUnproven) {
+	if none || errors.Is(err, secret.ErrOther) || errors.Is(err, secret.ErrUnproven) ||
+		errors.Is(err, secret.ErrTLSOnly) {
 		err = fmt.Errorf("the node at %s %w", c.address, err)
 		c.reason.Store(&err)
 	}
@@ -139,23 +172,10 @@ func (c *connection) authenticate(
 // connect returns a gRPC connection that dials when its first stream is opened. It is used for one attempt
 // only, because links have their own backoff. window bounds the unread bytes of each stream.
 func (p *Peers) connect(address string, window int32) (*connection, error) {
-	options := &p.options
-	c := &connection{endpoint: endpoint{
-		address, options.Dial, p.Secret(), insecure.NewCredentials(), p.HandshakeTimeout(),
-	}}
-	if options.TLS != nil {
-		newest, err := newestOf(options.TLS)
-		if err != nil {
-			return nil, err
-		}
-		c.credentials = credentials.NewTLS(newest)
-	}
-	if c.open == nil {
-		c.open = (&net.Dialer{KeepAliveConfig: tcpKeepAlive}).DialContext
-	}
+	c := &connection{endpoint: endpoint{address: address, options: &p.options, timeout: p.HandshakeTimeout()}}
 	var err error
 	c.ClientConn, err = grpc.NewClient("passthrough:///"+address,
-		grpc.WithTransportCredentials(c.credentials),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), // dial has done the handshakes.
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return c.dial(ctx) }),
 		grpc.WithDefaultCallOptions(
 			grpc.ForceCodecV2(wire.Codec{}),
@@ -172,12 +192,13 @@ func (p *Peers) connect(address string, window int32) (*connection, error) {
 }
 
 // newestOf returns the TLS configuration with the current certificates, which may have been rotated.
-// crypto/tls calls GetConfigForClient only on the server side.
-func newestOf(config *tls.Config) (*tls.Config, error) {
+// crypto/tls calls GetConfigForClient only on the server side. That function may close the socket later, if
+// the peer's certificate is revoked.
+func newestOf(config *tls.Config, socket net.Conn) (*tls.Config, error) {
 	if config.GetConfigForClient == nil {
 		return config, nil
 	}
-	newest, err := config.GetConfigForClient(&tls.ClientHelloInfo{})
+	newest, err := config.GetConfigForClient(&tls.ClientHelloInfo{Conn: socket})
 	if newest == nil {
 		newest = config
 	}

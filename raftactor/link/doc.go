@@ -68,6 +68,10 @@
 // encrypted; package secret has the threat model. With neither, any client that reaches the port can act as a
 // node.
 //
+// Options.AllowPlaintext is the stage between no TLS and TLS. Such a node dials with TLS, and again without
+// it if the peer does not speak TLS. Its server tells the two kinds of connection apart by their first byte.
+// Connections without TLS need the secret, if there is one.
+//
 // # Bounds
 //
 //	appends that wait for one peer     Options.Queue, 64 MiB; further ones are dropped, Send returns false

@@ -26,8 +26,10 @@ type Options struct {
 	Queue   int64                 // bytes that may wait for one peer; 0 for DefaultQueue
 	Silence time.Duration         // time without traffic after which a peer is down; 0 for DefaultSilence
 	TLS     *tls.Config           // nil: no TLS; its GetConfigForClient, if it has one, gives the newest
-	Secret  secret.Secret         // shared secret that peers must know; ignored with TLS
+	Secret  secret.Secret         // shared secret that peers must know on connections without TLS
 	Metrics prometheus.Registerer // nil: no metrics
+	// AllowPlaintext lets a node with TLS also connect, in both directions, with peers that have none.
+	AllowPlaintext bool
 	// Connections is the number of connections for appends to each peer. 0 means one for four CPUs, at most 8.
 	Connections int
 	// Dial connects to a peer; nil: TCP.
@@ -97,14 +99,11 @@ func NewPeers(self *Self, options Options) *Peers {
 // Past returns Options.Past.
 func (p *Peers) Past() PositionTracker { return p.options.Past }
 
-// Secret returns the shared secret for connections in both directions. With TLS it returns the zero Secret,
-// because certificates authenticate the peers.
-func (p *Peers) Secret() secret.Secret {
-	if p.options.TLS != nil {
-		return secret.Secret{}
-	}
-	return p.options.Secret
-}
+// Secret returns the shared secret for connections without TLS, in both directions.
+func (p *Peers) Secret() secret.Secret { return p.options.Secret }
+
+// AllowsPlaintext returns Options.AllowPlaintext. p may be nil.
+func (p *Peers) AllowsPlaintext() bool { return p != nil && p.options.AllowPlaintext }
 
 // Self returns the holder of this node's hello.
 func (p *Peers) Self() *Self { return p.self }

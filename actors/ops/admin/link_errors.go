@@ -37,7 +37,8 @@ var networkErrors = []struct {
 	},
 }
 
-const lacksTLS = "it does not use TLS between nodes, so it lacks [peer_tls]"
+const lacksTLS = "it does not use TLS between nodes, so it lacks [peer_tls]; until it has, the others " +
+	"need peer_tls.allow_plaintext"
 
 // ExplainLinkError returns the cause of a failed peer link without the wording of gRPC.
 func ExplainLinkError(text string) string {

@@ -23,7 +23,7 @@ func newPeerClient(settings *config.Config, hello link.Hello) (peerClient, error
 	if err != nil {
 		return peerClient{}, fmt.Errorf("peer_secret: %w", err)
 	}
-	options := link.Options{Secret: known}
+	options := link.Options{Secret: known, AllowPlaintext: settings.PeerTLS.AllowPlaintext}
 	if settings.PeerTLS.Cert != "" {
 		endpoint := tlsfiles.Peers(settings)
 		reloader, err := certs.Open(endpoint.Files, endpoint.Options)

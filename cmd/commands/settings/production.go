@@ -29,6 +29,8 @@ var productionRules = []productionRule{
 	{"peers", func(c *config.Config, require requireFunc) {
 		require(c.Bind.Raft == "" || c.PeerTLS.Cert != "", "peer_tls",
 			"is missing, so records and credentials travel between nodes unencrypted")
+		require(!c.PeerTLS.AllowPlaintext, "peer_tls.allow_plaintext",
+			"lets nodes connect without TLS; remove it when all nodes have [peer_tls]")
 	}},
 	{"admin", checkAdmin},
 	{"issuers", checkIssuers},

@@ -46,6 +46,7 @@ func TestProductionRules(t *testing.T) {
 		{"", func(c *config.Config) { c.Bind.Metrics, c.Admin.TLS.Cert = "127.0.0.1:10001", "" }},
 		{"", func(c *config.Config) { c.Remote.Endpoint = "http://localhost:9000" }},
 		{"", func(c *config.Config) { c.Issuers = []config.OAuth{issuer("a", "a/"), issuer("b", "b/")} }},
+		{"peer_tls.allow_plaintext", func(c *config.Config) { c.PeerTLS.AllowPlaintext = true }},
 		{"bind.kafka", func(c *config.Config) { c.Bind.Kafka = "127.0.0.1:9092" }},
 		{"listener clients", func(c *config.Config) { c.Listeners[0].TLS.Cert = "" }},
 		{"listener clients", func(c *config.Config) { c.Listeners[0].SASL = nil }},

@@ -33,9 +33,9 @@ type pendingConn struct {
 	host string
 }
 
-// NewAuthenticator returns an Authenticator for a secret, which must be set. It calls report when it rejects
-// a host, at most once an hour for each host and reason. A peer has the timeout to authenticate, and again
-// for its next message.
+// NewAuthenticator returns an Authenticator for a secret, which is set or TLSOnly. It calls report when it
+// rejects a host, at most once an hour for each host and reason. A peer has the timeout to authenticate, and
+// again for its next message.
 func NewAuthenticator(secret Secret, timeout time.Duration, report func(host string, err error),
 ) *Authenticator {
 	return &Authenticator{secret: secret, timeout: timeout, report: report, reported: make(map[string]bool)}
@@ -68,8 +68,11 @@ func (a *Authenticator) admit(conn net.Conn) (key, sent []byte, err error) {
 		return nil, nil, err
 	}
 	key, sent, err = a.secret.accept(conn)
-	if errors.Is(err, ErrNone) {
-		explain(conn)
+	if errors.Is(err, ErrNone) && a.secret.tlsOnly {
+		explain(conn, "the other node "+tlsRequired)
+		err = errPlaintext
+	} else if errors.Is(err, ErrNone) {
+		explain(conn, secretRequired)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -126,7 +129,7 @@ func (a *Authenticator) Shut() {
 
 // refused reports an authentication failure. It ignores I/O errors, which an operator cannot act on.
 func (a *Authenticator) refused(host string, err error) {
-	if !errors.Is(err, ErrNone) && !errors.Is(err, ErrOther) && !errors.Is(err, errUnknownProtocol) {
+	if !slices.Contains([]error{ErrNone, ErrOther, errUnknownProtocol, errPlaintext}, err) {
 		return
 	}
 	if a.shouldReport(host + " " + err.Error()) {

@@ -22,6 +22,8 @@
 //	dialler   2 proofs of 32 bytes, one for each word; one word is proven twice
 //	listener  1 byte: 1 if it knows one of these words, else 0; its own proof of the same word, or zeros
 //
+// A listener that requires TLS answers the first bytes with "chronik: TLS is required", and hangs up.
+//
 // A proof is the HMAC-SHA256, keyed with the word, of the side's name and both nonces. It is valid for one
 // connection and one direction, so it cannot be replayed or reflected. A third HMAC, which is never sent, is
 // the key with which both sides authenticate their hellos (wire.Seal).

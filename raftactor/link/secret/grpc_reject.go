@@ -18,6 +18,10 @@ const Unauthenticated = 16
 const secretRequired = "the other node asks for a peer_secret and this one has none: give it that of " +
 	"the other nodes, or let these add the word none to theirs until it has one"
 
+// tlsRequired completes a sentence about a node that accepts only TLS.
+const tlsRequired = "requires TLS and this one has no [peer_tls]: give it one, or set " +
+	"peer_tls.allow_plaintext on the other nodes until it has"
+
 // Limits on what is read from a peer that is being rejected.
 const (
 	longestFrame = 16 << 10 // the smallest limit that HTTP/2 allows
@@ -27,7 +31,7 @@ const (
 // explain fails the first gRPC request of a peer without a secret, whose HTTP/2 preface has been read. It
 // speaks just enough HTTP/2 for that, because a gRPC server would spend far more on an unauthenticated
 // client.
-func explain(conn net.Conn) {
+func explain(conn net.Conn, reason string) {
 	framer := http2.NewFramer(conn, conn)
 	framer.SetMaxReadFrameSize(longestFrame)
 	if framer.WriteSettings() != nil {
@@ -43,7 +47,7 @@ func explain(conn net.Conn) {
 			continue
 		}
 		answer := http2.HeadersFrameParam{
-			StreamID: request.StreamID, BlockFragment: trailers(), EndStream: true, EndHeaders: true,
+			StreamID: request.StreamID, BlockFragment: trailers(reason), EndStream: true, EndHeaders: true,
 		}
 		if framer.WriteHeaders(answer) == nil {
 			// Closing a socket with unread data resets the connection, which could discard the response.
@@ -54,14 +58,14 @@ func explain(conn net.Conn) {
 }
 
 // trailers returns the header block of a trailers-only gRPC error response.
-func trailers() []byte {
+func trailers(reason string) []byte {
 	var block bytes.Buffer
 	encoder := hpack.NewEncoder(&block)
 	for _, field := range []hpack.HeaderField{
 		{Name: ":status", Value: "200"},
 		{Name: "content-type", Value: "application/grpc"},
 		{Name: "grpc-status", Value: "16"},
-		{Name: "grpc-message", Value: secretRequired},
+		{Name: "grpc-message", Value: reason},
 	} {
 		_ = encoder.WriteField(field) // a buffer takes everything
 	}

@@ -20,6 +20,12 @@ const (
 
 const magic = "chronik1"
 
+// tlsOnly is the answer to an opening from a node that accepts only TLS. It is as long as an opening.
+const tlsOnly = "chronik: TLS is required"
+
+// TLSHandshake is the first byte of a TLS connection. No other opening begins with it.
+const TLSHandshake = 0x16
+
 // preface is how a connection of gRPC begins: that of a node without a secret.
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
@@ -54,7 +60,8 @@ func prove(word, what string, dialler, listener *opening) []byte {
 }
 
 // Dial runs the dialler's side of the handshake on a new connection, and returns the connection's key. The
-// error is ErrNone, ErrOther, ErrUnproven or an I/O error; the connection is unusable after any of them.
+// error is ErrNone, ErrOther, ErrUnproven, ErrTLSOnly or an I/O error; the connection is unusable after any
+// of them.
 func (s Secret) Dial(conn net.Conn, timeout time.Duration) (key []byte, err error) {
 	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
@@ -63,7 +70,9 @@ func (s Secret) Dial(conn net.Conn, timeout time.Duration) (key []byte, err erro
 	if _, err := conn.Write(mine[:]); err != nil {
 		return nil, err
 	}
-	if n, err := io.ReadFull(conn, theirs[:]); n >= len(magic) && !theirs.isOurs() {
+	if n, err := io.ReadFull(conn, theirs[:]); string(theirs[:]) == tlsOnly {
+		return nil, ErrTLSOnly
+	} else if n >= len(magic) && !theirs.isOurs() {
 		return nil, ErrNone
 	} else if err != nil {
 		return nil, unanswered(err)
@@ -108,7 +117,16 @@ func (s Secret) accept(conn io.ReadWriter) (key, sent []byte, err error) {
 		return nil, nil, err
 	}
 	switch {
+	case theirs.isOurs() && s.tlsOnly:
+		_, _ = io.WriteString(conn, tlsOnly) // The peer is refused in any case.
+		return nil, nil, errPlaintext
 	case theirs.isOurs():
+	case theirs[0] == TLSHandshake:
+		// The peer learns from these bytes that there is no TLS. Closing with unread data could discard them.
+		if _, err := io.WriteString(conn, magic); err == nil {
+			_, _ = io.CopyN(io.Discard, conn, longestFrame)
+		}
+		return nil, nil, errTLS
 	case string(theirs[:]) != preface && string(theirs[:]) != BulkPreface:
 		return nil, nil, errUnknownProtocol
 	case s.open:
@@ -137,4 +155,9 @@ func (s Secret) accept(conn io.ReadWriter) (key, sent []byte, err error) {
 	return nil, nil, ErrOther
 }
 
-var errUnknownProtocol = errors.New("is no node of a cluster: it does not speak as one")
+var (
+	errUnknownProtocol = errors.New("is no node of a cluster: it does not speak as one")
+	errPlaintext       = errors.New("has no [peer_tls]: give it one, or set peer_tls.allow_plaintext here")
+	// errTLS is not reported: a node that also allows plaintext tries TLS first.
+	errTLS = errors.New("speaks TLS")
+)

@@ -21,7 +21,13 @@ const (
 type Secret struct {
 	words []string
 	open  bool // peers without a secret may connect
+
+	tlsOnly bool // see TLSOnly
 }
+
+// TLSOnly returns the Secret for the connections without TLS of a node that requires TLS. An Authenticator
+// with it admits nobody, and tells each peer why in that peer's protocol.
+func TLSOnly() Secret { return Secret{tlsOnly: true} }
 
 // Parse parses the peer_secret setting, a list of words separated by spaces. Its errors never contain a word.
 func Parse(text string) (Secret, error) {
@@ -62,6 +68,8 @@ var (
 		"none to theirs until it has one")
 	// ErrOther says that the two have no secret in common.
 	ErrOther = errors.New("has another peer_secret: give all nodes the same")
+	// ErrTLSOnly says that the side that listens accepts only TLS.
+	ErrTLSOnly = errors.New(tlsRequired)
 	// ErrUnproven says that the side that listens could not prove that it knows the secret.
 	ErrUnproven = errors.New("does not know peer_secret though it says so: it is no node of this cluster")
 )

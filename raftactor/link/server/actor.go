@@ -90,11 +90,11 @@ func (a *Actor) serverOptions() []grpc.ServerOption {
 		grpc.WaitForHandlers(true), grpc.StreamInterceptor(a.handler.guard),
 	}
 	security := insecure.NewCredentials()
-	switch {
-	case a.config.TLS != nil:
-		security = credentials.NewTLS(a.config.TLS)
-	case a.handler.authenticator != nil:
+	if a.handler.authenticator != nil {
 		security = secretCredentials{a.handler.authenticator}
+	}
+	if a.config.TLS != nil {
+		security = tlsCredentials{credentials.NewTLS(a.config.TLS), security}
 	}
 	return append(options, grpc.Creds(bulkCredentials{security, a.handler}))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"strings"
@@ -13,7 +14,36 @@ import (
 
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/link/secret"
 )
+
+// tlsCredentials leave the connections that do not begin with a TLS handshake to other credentials, which
+// admit or refuse them.
+type tlsCredentials struct {
+	credentials.TransportCredentials
+	plaintext credentials.TransportCredentials
+}
+
+// ServerHandshake implements credentials.TransportCredentials. gRPC has set a deadline for it.
+func (c tlsCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	first := make([]byte, 1)
+	if _, err := io.ReadFull(raw, first); err != nil {
+		return nil, nil, err
+	}
+	if first[0] != secret.TLSHandshake {
+		return c.plaintext.ServerHandshake(secret.Rewind(raw, first))
+	}
+	return c.TransportCredentials.ServerHandshake(secret.Rewind(raw, first))
+}
+
+// Clone implements credentials.TransportCredentials.
+func (c tlsCredentials) Clone() credentials.TransportCredentials { return c }
+
+// isPlaintext reports whether a stream is without TLS, and this node allows that.
+func (h *handler) isPlaintext(stream context.Context) bool {
+	from, known := peer.FromContext(stream)
+	return h.config.TLS == nil || h.config.Peers.AllowsPlaintext() && known && from.AuthInfo.AuthType() != "tls"
+}
 
 // chainsOf returns the verified chains of the peer of a stream, each with the peer's certificate first.
 func chainsOf(stream context.Context) [][]*x509.Certificate {
@@ -37,7 +67,7 @@ func certificateOf(stream context.Context) *x509.Certificate {
 // has only shown that the CA signed the certificate, and that CA may also sign the certificates of clients.
 // The address in the hello proves nothing by itself, since the peer chooses it.
 func (h *handler) authenticate(stream context.Context, hello *link.Hello) error {
-	if h.config.TLS == nil {
+	if h.isPlaintext(stream) {
 		return nil
 	}
 	leaf, local := certificateOf(stream), h.config.Self.Hello()

@@ -22,7 +22,7 @@ type Proof uint8
 const (
 	// CAOnly means that the CA has signed the sender's certificate, which may be that of an application.
 	CAOnly Proof = iota
-	// Unauthenticated means that this node asks its peers for no secret or certificate.
+	// Unauthenticated means that the sender has shown no secret or certificate, and need not.
 	Unauthenticated
 	// Proven means that the sender has the peer secret or a node's certificate, or uses a Transport.
 	Proven
@@ -52,9 +52,9 @@ func (h *handler) serveDiscovery(stream grpc.ServerStream, greet *wire.Item) err
 // proofOf returns an error if the certificate of a stream could never be accepted for the node of its hello.
 func (h *handler) proofOf(stream context.Context, hello *link.Hello) (Proof, error) {
 	switch {
-	case h.config.TLS == nil && keyOf(stream) == nil:
+	case h.isPlaintext(stream) && keyOf(stream) == nil:
 		return Unauthenticated, nil
-	case h.config.TLS == nil:
+	case h.isPlaintext(stream):
 		return Proven, nil
 	}
 	leaf, err := certificateOf(stream), h.authenticate(stream, hello)

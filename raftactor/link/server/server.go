@@ -54,7 +54,7 @@ type handler struct {
 	config        Config
 	log           zerolog.Logger
 	limiter       *rate.Limiter
-	authenticator *secret.Authenticator // nil: peers need no secret
+	authenticator *secret.Authenticator // of connections without TLS; nil: they need no secret
 
 	// Semaphores for the unthrottled and the throttled snapshot transfers.
 	catchUps, throttled chan struct{}
@@ -84,9 +84,10 @@ func newHandler(config Config, log zerolog.Logger) *handler {
 		link.ServiceAddresses: kit.AddressFor("addresses", h.answerLookup),
 	}
 	maps.Copy(h.config.Services, config.Services)
-	if config.Peers != nil && config.Peers.Secret().IsSet() {
-		h.authenticator = secret.NewAuthenticator(config.Peers.Secret(), config.Peers.StepTimeout(),
-			h.logAuthFailure)
+	if step := config.Peers.StepTimeout(); config.TLS != nil && !config.Peers.AllowsPlaintext() {
+		h.authenticator = secret.NewAuthenticator(secret.TLSOnly(), step, h.logAuthFailure)
+	} else if config.Peers != nil && config.Peers.Secret().IsSet() {
+		h.authenticator = secret.NewAuthenticator(config.Peers.Secret(), step, h.logAuthFailure)
 	}
 	return h
 }

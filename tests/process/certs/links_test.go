@@ -2,7 +2,11 @@ package certs
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,7 +28,7 @@ func TestLinksTakeRenewedCertificates(t *testing.T) {
 	}
 	renew()
 	taken := make(chan struct{}, 16)
-	options := pair(t, dir)
+	options := pair(t, dir, true)
 	options[0].OnLine = func(message string) {
 		if strings.HasPrefix(message, "new connections use the changed certificate files") {
 			taken <- struct{}{}
@@ -63,8 +67,55 @@ func TestLinksTakeRenewedCertificates(t *testing.T) {
 	nodes[1] = again
 }
 
-// pair returns how to start two nodes of one cluster with [peer_tls].
-func pair(t *testing.T, dir string) (options [2]node.Options) {
+// TestTLSIsTurnedOnAndOffNodeByNode: a node of a pair becomes ready only if it has a link to the other.
+func TestTLSIsTurnedOnAndOffNodeByNode(t *testing.T) {
+	t.Parallel()
+	dir, ca := t.TempDir(), authority.New(t, "Example")
+	cert, key := ca.Issue(authority.Wish{Hosts: []string{"127.0.0.1"}}).Write(t, dir, "node")
+	plain := []string{"CHRONIK_PEER_SECRET_FILE=" + authority.File(t, dir, "secret", []byte("0123456789abcdef\n"))}
+	encrypted := []string{
+		"CHRONIK_PEER_TLS_CERT=" + cert, "CHRONIK_PEER_TLS_KEY=" + key,
+		"CHRONIK_PEER_TLS_CA=" + authority.File(t, dir, "ca.pem", ca.PEM()),
+	}
+	both := slices.Concat(plain, encrypted, []string{"CHRONIK_PEER_TLS_ALLOW_PLAINTEXT=true"})
+	ctx, cancel := context.WithTimeout(t.Context(), 5*node.Deadline)
+	defer cancel()
+	options := pair(t, dir, false)
+	var nodes [2]*node.Process
+	for step, environ := range [][]string{plain, both, encrypted, both, plain} {
+		for i := range nodes {
+			if step > 0 {
+				nodes[i].Kill()
+			}
+			options[i].Env = environ
+			started, err := node.Launch(options[i])
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { started.Kill() })
+			if nodes[i] = started; step == 0 && i == 0 {
+				continue
+			}
+			if err := errors.Join(started.Await(ctx), nodes[0].Await(ctx)); err != nil {
+				t.Fatalf("step %d, node %d: %v\n%s", step, i+1, err, started.Log())
+			}
+			response, err := http.Get("http://" + options[i].HTTP + "/admin/status")
+			if err != nil {
+				t.Fatal(err)
+			}
+			status, _ := io.ReadAll(response.Body)
+			_ = response.Body.Close()
+			for _, text := range []string{started.Log(), string(status)} {
+				if strings.Contains(text, "allow_plaintext is set") != (step%2 == 1) {
+					t.Errorf("step %d: the warning is wrong in %s", step, text)
+				}
+			}
+		}
+	}
+}
+
+// pair returns how to start two nodes of one cluster, with or without [peer_tls].
+func pair(t *testing.T, dir string, encrypted bool) (options [2]node.Options) {
 	t.Helper()
 	var peers strings.Builder
 	var kafka, raft, http [2]string
@@ -79,14 +130,18 @@ func pair(t *testing.T, dir string) (options [2]node.Options) {
 	}
 	for i := range options {
 		name := fmt.Sprint("node-", i+1)
+		peerTLS := ""
+		if encrypted {
+			peerTLS = fmt.Sprintf("peer_tls = { cert = %q, key = %q, ca = %q }",
+				dir+"/"+name+".pem", dir+"/"+name+".key", dir+"/ca.pem")
+		}
 		config := authority.File(t, dir, name+".toml", fmt.Appendf(nil, `
 			node_id = %d
 			data_dir = %q
 			bind = { kafka = %q, raft = %q, metrics = %q }
 			limits.peer_silence = %q # A stalled machine must not close the link.
-			peer_tls = { cert = %q, key = %q, ca = %q }
-			%s`, i+1, dir+"/data-"+name, kafka[i], raft[i], http[i], node.Deadline,
-			dir+"/"+name+".pem", dir+"/"+name+".key", dir+"/ca.pem", peers.String()))
+			%s
+			%s`, i+1, dir+"/data-"+name, kafka[i], raft[i], http[i], node.Deadline, peerTLS, peers.String()))
 		options[i] = node.Options{Binary: binary, Config: config, Address: kafka[i], HTTP: http[i]}
 	}
 	return options

@@ -185,7 +185,7 @@ func (r *Reporter) statusWithoutTraffic() admin.Status {
 	drift, warnings := r.Policy.State().Report(i)
 	status.Reported = append(r.nodeAlarms(), r.clusterAlarms(i, drift)...)
 	status.Warnings = slices.Concat(r.Policy.Config().AdminWarnings(), warnings, progress.Warnings(i),
-		r.warnings.list(r.Now()), liftedGuards(i))
+		r.warnings.list(r.Now()), liftedGuards(i), r.Policy.Config().PeerTLSWarnings())
 	r.addPeerFindings(&status, i)
 	if state.NotReady == nil && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)
