@@ -22,6 +22,10 @@ func TestCertSaysWhatToCopyAtEachStep(t *testing.T) {
 		"a.example.key to a.example as /etc/chronik/node.key", "__1.pem to ::1 as", "only until its CA expires")
 	expect(t, cert(exitOK, "client", "ann"), "CN=ann", "ann.key to the client ann")
 	expect(t, cert(exitOK, "renew", "ann"), "ann.pem to the client ann")
+	cert(exitOK, "client", "bob")
+	expect(t, cert(exitOK, "revoke", "bob"), "revoked", "crl.pem to every node as /etc/chronik/crl.pem")
+	expect(t, cert(exitFailed, "client", "bob"), "bob.key is revoked")
+	expect(t, cert(exitUsage, "revoke", "nobody"), "no certificate named")
 
 	expect(t, cert(exitOK, "replace-ca", "add"), "ca.pem to every node", "ca.pem to every client", "replace-ca switch")
 	expect(t, cert(exitFailed, "replace-ca", "finish"), "switch first")

@@ -67,6 +67,7 @@ var examples = map[string][]string{
 		"cert ca",
 		"cert node node-1.example node-2.example node-3.example",
 		"cert client ann --days 90",
+		"cert revoke ann",
 		"cert replace-ca add",
 	},
 	"cluster": {

@@ -79,7 +79,7 @@ type commandLine struct {
 	ACL    access.ACLs     `cmd:"" name:"acl" help:"List, add, remove and explain ACLs."`
 	Role   access.Roles    `cmd:"" help:"List, add and remove the members of roles, which ACLs name as Group:NAME."`
 	Quota  access.Quotas   `cmd:"" help:"List, set and delete the quotas of users, clients and addresses."`
-	Cert   cert.Command    `cmd:"" help:"Create, renew and show a private CA and the certificates of nodes and clients."`
+	Cert   cert.Command    `cmd:"" help:"Create, renew, revoke and show a private CA and the certificates of nodes and clients."`
 	Config configCommand   `cmd:"" help:"Show the settings of a node, check a configuration, or convert that of Kafka."`
 	Read   records.Read    `cmd:"" help:"Print records of topics."`
 	Write  records.Write   `cmd:"" help:"Write records to a topic, from standard input or a file."`

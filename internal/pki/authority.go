@@ -57,7 +57,7 @@ func (d *Directory) CAFile() string { return d.file(caFile) }
 // CreateCA creates the CA unless there is one, and returns the CAs. A lifetime of 0 means ten years.
 func (d *Directory) CreateCA(lifetime time.Duration) ([]Certificate, error) {
 	if len(d.cas) > 0 {
-		return d.describeCAs(nil), nil
+		return d.describeCAs(nil), d.updateCRLs()
 	}
 	entries, err := os.ReadDir(d.path)
 	if err != nil {
@@ -76,18 +76,18 @@ func (d *Directory) CreateCA(lifetime time.Duration) ([]Certificate, error) {
 // works without the key of the old CA. A lifetime of 0 means ten years.
 func (d *Directory) AddCA(lifetime time.Duration) ([]Certificate, error) {
 	if d.Stage() != Settled {
-		return d.describeCAs(nil), nil
+		return d.describeCAs(nil), d.updateCRLs()
 	}
 	return d.appendCA(generation(d.cas[0])+1, lifetime)
 }
 
 // SwitchCA makes the new CA the one that signs, and renews what the old CA has signed. It returns the
-// certificates of all nodes and clients.
+// certificates of all nodes and clients that are not revoked.
 func (d *Directory) SwitchCA() ([]Certificate, error) {
 	if d.Stage() == Settled {
 		return nil, fmt.Errorf("%s has no new CA; begin with cert replace-ca add", d.CAFile())
 	}
-	all, err := d.issued()
+	all, err := d.inUse()
 	if err != nil {
 		return nil, err
 	}
@@ -113,11 +113,11 @@ func (d *Directory) RemoveOldCA() ([]Certificate, error) {
 	case stage == Settled && generation(d.cas[0]) == 1:
 		return nil, fmt.Errorf("%s has no new CA; begin with cert replace-ca add", d.CAFile())
 	case stage == Settled:
-		return d.describeCAs(nil), nil
+		return d.describeCAs(nil), d.updateCRLs()
 	case stage == Added:
 		return nil, errors.New("the old CA still signs; run cert replace-ca switch first")
 	}
-	all, err := d.issued()
+	all, err := d.inUse()
 	if err != nil {
 		return nil, err
 	}
@@ -149,11 +149,11 @@ func (d *Directory) readCAs() (err error) {
 }
 
 func (d *Directory) setCAs(cas ...*x509.Certificate) error {
-	err := d.writeCertificates(d.CAFile(), cas...)
-	if err == nil {
-		d.cas = cas
+	if err := d.writeCertificates(d.CAFile(), cas...); err != nil {
+		return err
 	}
-	return err
+	d.cas = cas
+	return d.updateCRLs()
 }
 
 func (d *Directory) appendCA(generation int, lifetime time.Duration) ([]Certificate, error) {

@@ -36,6 +36,7 @@ type Certificate struct {
 	Written    bool `json:"written"`                // The operation has written the file for this certificate.
 	EndsWithCA bool `json:"ends_with_ca,omitempty"` // A renewal by the same CA cannot extend it.
 	Untrusted  bool `json:"untrusted,omitempty"`    // No CA in the directory's ca.pem has signed it.
+	Revoked    bool `json:"revoked,omitempty"`
 }
 
 // Describe returns the certificates of any PEM file.
@@ -77,7 +78,7 @@ func (d *Directory) describeCAs(written *x509.Certificate) (all []Certificate) {
 func (d *Directory) describe(one leaf, written bool) Certificate {
 	described, issuer := summarize(one.Certificate, one.path), d.issuerOf(one)
 	described.KeyFile, described.Written = ifExists(one.keyFile()), written
-	described.Untrusted = issuer == nil
+	described.Untrusted, described.Revoked = issuer == nil, d.isRevoked(one)
 	described.EndsWithCA = issuer != nil && !one.NotAfter.Before(issuer.NotAfter)
 	return described
 }

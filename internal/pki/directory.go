@@ -2,7 +2,6 @@ package pki
 
 import (
 	"bytes"
-	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -14,34 +13,41 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
-	"syscall"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/lockeddir"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
 const (
 	certSuffix = ".pem"
 	keySuffix  = ".key"
-	// temporaryPrefix begins the name of a file that is still being written.
-	temporaryPrefix = ".chronik-cert-"
 )
 
 // Directory is the locked directory of a CA.
 type Directory struct {
-	path   string
-	handle *os.File
-	now    time.Time
-	cas    []*x509.Certificate // those of ca.pem; none before CreateCA, and two during a replacement
+	path    string
+	dir     *lockeddir.Dir
+	now     time.Time
+	cas     []*x509.Certificate // those of ca.pem; none before CreateCA, and two during a replacement
+	revoked []*x509.Certificate // those of revoked.crt
 }
 
 // Create is Open for a directory that may not exist yet, and may have no CA yet.
 func Create(path string, now time.Time) (*Directory, error) {
-	if err := os.MkdirAll(path, 0o700); err != nil {
+	dir, err := lockeddir.Make(path)
+	if err != nil {
 		return nil, err
 	}
-	return lock(path, now)
+	d := &Directory{path: path, dir: dir, now: now}
+	if err = d.readCAs(); err == nil {
+		d.revoked, err = d.readHistory(revokedFile)
+	}
+	if err != nil {
+		d.Close()
+		return nil, err
+	}
+	return d, nil
 }
 
 // Open waits until no other process uses the directory, and reads its CAs. It is an error if there is none.
@@ -50,28 +56,11 @@ func Open(path string, now time.Time) (*Directory, error) {
 	if _, err := os.Stat(filepath.Join(path, caFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("there is no CA in %s; cert ca creates one, and --dir names another folder", path)
 	}
-	return lock(path, now)
-}
-
-func lock(path string, now time.Time) (*Directory, error) {
-	handle, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	// NFS may refuse the lock. Without it, writes are still atomic and no key is overwritten.
-	_ = syscall.Flock(int(handle.Fd()), syscall.LOCK_EX)
-	d := &Directory{path: path, handle: handle, now: now}
-	if err := d.readCAs(); err != nil {
-		d.Close()
-		return nil, err
-	}
-	return d, nil
+	return Create(path, now)
 }
 
 // Close releases the lock.
-func (d *Directory) Close() {
-	_ = d.handle.Close() // Each change has been synced already.
-}
+func (d *Directory) Close() { d.dir.Close() }
 
 func (d *Directory) file(name string) string { return filepath.Join(d.path, name) }
 
@@ -118,12 +107,12 @@ func (d *Directory) ensureKey(path string) (crypto.Signer, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A link, unlike a rename, fails if the name exists.
-	return key, d.write(path, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600, os.Link)
+	text := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	return key, d.dir.Create(filepath.Base(path), text, 0o600)
 }
 
-// writeCertificates creates or replaces a file of certificates.
-func (d *Directory) writeCertificates(path string, certificates ...*x509.Certificate) error {
+// checkReplaceable refuses to lose a key that somebody has added to a file of certificates.
+func checkReplaceable(path string) error {
 	switch earlier, err := pemfile.ReadRegular(path); {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
@@ -131,38 +120,17 @@ func (d *Directory) writeCertificates(path string, certificates ...*x509.Certifi
 		return fmt.Errorf("%s also has a private key, so it is not replaced; move the key to a file of its own",
 			path)
 	}
+	return nil
+}
+
+// writeCertificates creates or replaces a file of certificates.
+func (d *Directory) writeCertificates(path string, certificates ...*x509.Certificate) error {
+	if err := checkReplaceable(path); err != nil {
+		return err
+	}
 	var text []byte
 	for _, one := range certificates {
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: one.Raw})...)
 	}
-	return d.write(path, text, 0o644, os.Rename)
-}
-
-// write syncs text to a temporary file, and has publish give that file its name.
-func (d *Directory) write(
-	path string, text []byte, mode fs.FileMode, publish func(from, to string) error,
-) error {
-	temporary, err := os.CreateTemp(d.path, temporaryPrefix)
-	if err == nil {
-		_, err = temporary.Write(text)
-		err = cmp.Or(err, temporary.Chmod(mode), temporary.Sync(), temporary.Close())
-	}
-	if err == nil {
-		err = publish(temporary.Name(), path)
-	}
-	if err = cmp.Or(err, d.removeTemporaryFiles(), d.handle.Sync()); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	return nil
-}
-
-// removeTemporaryFiles also removes those of interrupted operations, which may be copies of keys.
-func (d *Directory) removeTemporaryFiles() error {
-	entries, err := os.ReadDir(d.path)
-	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), temporaryPrefix) {
-			err = cmp.Or(err, os.Remove(d.file(entry.Name())))
-		}
-	}
-	return err
+	return d.dir.Replace(filepath.Base(path), text, 0o644)
 }

@@ -28,12 +28,12 @@ func (l leaf) keyFile() string { return strings.TrimSuffix(l.path, certSuffix) +
 // IssueNodes gives each host a certificate for serverAuth and clientAuth, which also names the shared hosts.
 // A lifetime of 0 means a year. A valid certificate is kept, unless it lacks a host: that is then added.
 func (d *Directory) IssueNodes(hosts, shared []string, lifetime time.Duration) ([]Certificate, error) {
-	shared, err := each(shared, parseHost)
+	shared, err := each(shared, ParseHost)
 	if err != nil {
 		return nil, err
 	}
 	wanted, err := each(hosts, func(given string) (leaf, error) {
-		host, err := parseHost(given)
+		host, err := ParseHost(given)
 		if err != nil {
 			return leaf{}, err
 		}
@@ -65,7 +65,7 @@ func (d *Directory) IssueClients(names []string, lifetime time.Duration) ([]Cert
 }
 
 // Renew signs the certificates of these hosts, clients or files again, or without names all that the CAs have
-// signed. It needs none of their keys. A lifetime of 0 means the one that each certificate has.
+// signed and not revoked. It needs none of their keys. With a lifetime of 0, each keeps its own.
 func (d *Directory) Renew(names []string, lifetime time.Duration) ([]Certificate, error) {
 	all, err := d.issued()
 	if err != nil {
@@ -73,7 +73,7 @@ func (d *Directory) Renew(names []string, lifetime time.Duration) ([]Certificate
 	}
 	if len(names) > 0 {
 		all, err = each(names, func(name string) (leaf, error) { return d.find(all, name) })
-	} else if len(all) == 0 {
+	} else if all = slices.DeleteFunc(all, d.isRevoked); len(all) == 0 {
 		err = fmt.Errorf("%s has no certificate to renew; cert node and cert client create them", d.path)
 	}
 	if err != nil {
@@ -83,8 +83,13 @@ func (d *Directory) Renew(names []string, lifetime time.Duration) ([]Certificate
 }
 
 func (d *Directory) find(all []leaf, name string) (leaf, error) {
-	spellings := []string{name + certSuffix, filepath.Base(name)}
-	if host, err := parseHost(name); err == nil {
+	spellings := []string{name + certSuffix, name}
+	if given, err := os.Stat(name); err == nil { // A file of the same name elsewhere is another certificate.
+		if own, err := os.Stat(d.file(filepath.Base(name))); err == nil && os.SameFile(given, own) {
+			spellings = append(spellings, filepath.Base(name))
+		}
+	}
+	if host, err := ParseHost(name); err == nil {
 		spellings = append(spellings, nodeFileName(host)+certSuffix)
 	}
 	for _, spelling := range spellings {
@@ -98,7 +103,7 @@ func (d *Directory) find(all []leaf, name string) (leaf, error) {
 
 // request returns the template of a certificate.
 func (d *Directory) request(fileName, commonName string, usages ...x509.ExtKeyUsage) (leaf, error) {
-	if isCAName(fileName) {
+	if isCAName(fileName) || strings.EqualFold(fileName+certSuffix, crlFile) {
 		return leaf{}, NameError(fileName + " is the name of the CA's files; choose another")
 	}
 	subject := pkix.Name{CommonName: commonName[:min(len(commonName), maxCommonName)]}
@@ -116,6 +121,14 @@ func (d *Directory) issue(wanted leaf, lifetime time.Duration) (Certificate, err
 	one := leaf{found[0], wanted.path}
 	if has, wants := kindOf(one.Certificate), kindOf(wanted.Certificate); has != wants {
 		return Certificate{}, fmt.Errorf("%s is the certificate of a %s, not of a %s", one.path, has, wants)
+	}
+	// A file system that ignores case finds ann.pem for Ann.
+	if kindOf(one.Certificate) == Client && one.Subject.CommonName != wanted.Subject.CommonName {
+		return Certificate{}, fmt.Errorf("%s is the certificate of %s, not of %s", one.path, one.Subject,
+			wanted.Subject)
+	}
+	if d.isRevoked(one) {
+		return Certificate{}, revokedError(one)
 	}
 	if d.issuerOf(one) == nil {
 		return Certificate{}, fmt.Errorf("%s is signed by no CA in %s; delete it to get a new one", one.path,
@@ -159,6 +172,12 @@ func (d *Directory) renew(one leaf, lifetime time.Duration) (Certificate, error)
 
 // certify writes a certificate with the names, usages and key of a model. It does not outlast the CA.
 func (d *Directory) certify(model leaf, lifetime time.Duration) (Certificate, error) {
+	if d.isRevoked(model) {
+		return Certificate{}, revokedError(model)
+	}
+	if err := checkReplaceable(model.path); err != nil {
+		return Certificate{}, err
+	}
 	ca := d.cas[0]
 	caKey, err := d.signingKey(ca)
 	if err != nil {
@@ -176,6 +195,9 @@ func (d *Directory) certify(model leaf, lifetime time.Duration) (Certificate, er
 		template.KeyUsage |= x509.KeyUsageKeyEncipherment
 	}
 	signed, err := sign(template, ca, model.PublicKey, caKey)
+	if err == nil {
+		err = d.remember(signed) // A certificate that can be used must be known, or it could not be revoked.
+	}
 	if err != nil {
 		return Certificate{}, err
 	}
@@ -190,7 +212,7 @@ func (d *Directory) leaves() (all []leaf, err error) {
 		return nil, err
 	}
 	for _, entry := range entries {
-		if name := entry.Name(); strings.HasSuffix(name, certSuffix) && !strings.HasPrefix(name, ".") {
+		if name := entry.Name(); strings.HasSuffix(name, certSuffix) && name[0] != '.' && name != crlFile {
 			found, err := readCertificates(d.file(name))
 			if err != nil {
 				return nil, err
@@ -207,6 +229,12 @@ func (d *Directory) leaves() (all []leaf, err error) {
 func (d *Directory) issued() ([]leaf, error) {
 	all, err := d.leaves()
 	return slices.DeleteFunc(all, func(one leaf) bool { return d.issuerOf(one) == nil }), err
+}
+
+// inUse returns the issued leaves that are not revoked.
+func (d *Directory) inUse() ([]leaf, error) {
+	all, err := d.issued()
+	return slices.DeleteFunc(all, d.isRevoked), err
 }
 
 // issuerOf returns the CA in ca.pem that has signed a certificate, or nil.

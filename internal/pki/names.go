@@ -18,8 +18,8 @@ type NameError string
 // Error implements error.
 func (e NameError) Error() string { return string(e) }
 
-// parseHost returns the usual spelling of a host name, a wildcard or an IP address.
-func parseHost(given string) (string, error) {
+// ParseHost returns the usual spelling of a host name, a wildcard or an IP address.
+func ParseHost(given string) (string, error) {
 	host := strings.ToLower(given)
 	if address, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil && address.Zone() == "" {
 		if address = address.Unmap(); address.IsUnspecified() {

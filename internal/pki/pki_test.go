@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/lockeddir"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
@@ -125,7 +126,7 @@ func TestRepeatingChangesNothingAndHostsAreOnlyAdded(t *testing.T) {
 func TestAnInterruptedOperationIsCompletedWithItsKey(t *testing.T) {
 	d := newCA(t)
 	keys := files(d, ".key")
-	check(t, errors.Join(os.Remove(d.file("ca.pem")), os.Remove(d.file("ann.pem")), os.Link(d.file("ann.key"), d.file(temporaryPrefix+"1"))))
+	check(t, errors.Join(os.Remove(d.file("ca.pem")), os.Remove(d.file("ann.pem")), os.Link(d.file("ann.key"), d.file(lockeddir.TemporaryPrefix+"1"))))
 	d.Close()
 	d = must(Create(d.path, begin))
 	defer d.Close()
@@ -133,7 +134,7 @@ func TestAnInterruptedOperationIsCompletedWithItsKey(t *testing.T) {
 	must(d.IssueClients([]string{"ann"}, 0))
 	all := files(d, "")
 	check(t, verify(all, all, "ann", "", x509.ExtKeyUsageClientAuth))
-	if !maps.Equal(keys, files(d, ".key")) || len(all) != 6 {
+	if !maps.Equal(keys, files(d, ".key")) || len(all) != 8 {
 		t.Errorf("got other keys, or the files %v", slices.Sorted(maps.Keys(all)))
 	}
 }

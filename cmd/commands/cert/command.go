@@ -18,6 +18,7 @@ type Command struct {
 	Node      nodeCommand    `cmd:"" help:"Create a key and a certificate for each node. An existing certificate only gains hosts."`
 	Client    clientCommand  `cmd:"" help:"Create a key and a certificate for each client, with which it cannot act as a node."`
 	Renew     renewCommand   `cmd:"" help:"Sign certificates again, for the same keys. For a new key, delete both files and create them again."`
+	Revoke    revokeCommand  `cmd:"" help:"Revoke all certificates of nodes or clients for good, by adding them to crl.pem."`
 	Show      showCommand    `cmd:"" help:"Show the certificates of the folder, or those of any PEM files."`
 	ReplaceCA replaceCommand `cmd:"" name:"replace-ca" help:"Replace the CA of a running cluster, in the steps add, switch and finish. Each says what to copy where."`
 }
@@ -143,6 +144,22 @@ func (c *renewCommand) Run(s *session.Session) error {
 		return report{
 			Certificates: renewed, Copy: copyCertificates(renewed),
 			Next: "The keys are the same, and nodes need no restart.",
+		}, err
+	})
+}
+
+type revokeCommand struct {
+	folder
+
+	Names []string `arg:"" name:"name" help:"Host of a node, or name of a client."`
+}
+
+func (c *revokeCommand) Run(s *session.Session) error {
+	return c.run(s, pki.Open, func(d *pki.Directory) (report, error) {
+		revoked, err := d.Revoke(c.Names)
+		return report{
+			Certificates: revoked, Copy: []delivery{copyCRL(d)},
+			Next: "A node refuses them once it has this file, wherever a setting crl names it. It needs no restart.",
 		}, err
 	})
 }

@@ -31,7 +31,13 @@ type delivery struct {
 }
 
 func copyCAs(d *pki.Directory) []delivery {
-	return []delivery{{d.CAFile(), "every node", nodeFolder + "ca.pem"}, {d.CAFile(), "every client", ""}}
+	return []delivery{
+		{d.CAFile(), "every node", nodeFolder + "ca.pem"}, copyCRL(d), {d.CAFile(), "every client", ""},
+	}
+}
+
+func copyCRL(d *pki.Directory) delivery {
+	return delivery{d.CRLFile(), "every node", nodeFolder + "crl.pem"}
 }
 
 func copyCertificates(certificates []pki.Certificate) (all []delivery) {
@@ -99,6 +105,8 @@ func stateOf(one pki.Certificate, now time.Time) string {
 	switch {
 	case one.Written:
 		return "written"
+	case one.Revoked:
+		return "revoked"
 	case one.Untrusted:
 		return "not from this CA"
 	case now.After(one.NotAfter):

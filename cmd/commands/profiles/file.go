@@ -8,10 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/lockeddir"
 )
 
 // update edits the file of profiles and returns its new content. A lock on the directory keeps concurrent
@@ -26,15 +25,11 @@ func update(environ []string, edit func(*document) error) (*session.Profiles, er
 	} else if _, err := os.Readlink(path); err == nil {
 		return nil, fmt.Errorf("%s is a link to a file that does not exist", path)
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return nil, err
-	}
-	dir, err := os.Open(filepath.Dir(path))
+	dir, err := lockeddir.Make(filepath.Dir(path))
 	if err != nil {
 		return nil, err
 	}
 	defer dir.Close()
-	_ = unix.Flock(int(dir.Fd()), unix.LOCK_EX) // NFS may refuse the lock, and the write is atomic without it.
 	file := &session.Profiles{Path: path}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		if file, err = session.ReadProfiles(environ); err != nil {
@@ -50,21 +45,5 @@ func update(environ []string, edit func(*document) error) (*session.Profiles, er
 	if file, err = edited.result(); err != nil {
 		return nil, err
 	}
-	return file, cmp.Or(replace(path, file.Text), dir.Sync())
-}
-
-// replace writes a file atomically, with mode 0600.
-func replace(path, text string) error {
-	temporary, err := os.CreateTemp(filepath.Dir(path), ".profiles-*")
-	if err != nil {
-		return err
-	}
-	_, err = temporary.WriteString(text)
-	if err = cmp.Or(err, temporary.Sync(), temporary.Close()); err == nil {
-		err = os.Rename(temporary.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(temporary.Name()) // The first error says more.
-	}
-	return err
+	return file, dir.Replace(filepath.Base(path), []byte(file.Text), 0o600)
 }
