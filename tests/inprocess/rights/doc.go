@@ -22,10 +22,11 @@
 //	routes_test     a line for each route of the admin API, with its permission
 //	console_test    a line for each route and form of the console
 //	logins_test     the credentials of the HTTP listener, proxies, the audit log, and nodes without a quorum
+//	listeners_test  every listener, route and API without credentials, and the reasons for the public ones
 //	http_test       a node with an HTTP listener, and requests to it
 //	node_test       a node in this process, in virtual time, with a client and an administrator
 //
-// The tests fail if an API, HTTP route or console form has no line in its table.
+// The tests fail if an API, listener, HTTP route or console form has no line in its table.
 //
 // The required permissions come from the table "Operations and Resources on Protocols" in Kafka's
 // documentation. Where Kafka's code differs from that table, the code wins, and the line notes the
