@@ -63,6 +63,11 @@ var examples = map[string][]string{
 		"acl allow Group:payments read 'orders-*' --group billing",
 	},
 	"quota": {"quota set user=ann --write 10MB", "quota delete user=ann"},
+	"init": {
+		"init node-1.example node-2.example node-3.example",
+		"init --in-place localhost localhost localhost",
+		"init --from node-1.toml node-2.toml node-3.toml",
+	},
 	"cert": {
 		"cert ca",
 		"cert node node-1.example node-2.example node-3.example",

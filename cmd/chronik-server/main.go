@@ -43,6 +43,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/schemas"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/cmd/commands/settings"
+	"github.com/chronik-go/chronik/cmd/commands/setup"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
 	"github.com/chronik-go/chronik/cmd/commands/transactions"
 	"github.com/chronik-go/chronik/internal/redact"
@@ -64,6 +65,7 @@ type commandLine struct {
 	PrintVersion kong.VersionFlag `short:"V" name:"version" help:"Print the version and build of this program."`
 	FullHelp     fullHelpFlag     `name:"help-all" hidden:"" help:"Print the help with every subcommand."`
 
+	Init  setup.Command  `cmd:"" help:"Write the files of a cluster with TLS, logins and ACLs: certificates, configurations and client properties."`
 	Start startCommand   `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
 	Dev   dev.Command    `cmd:"" help:"Run a throw-away cluster on this machine, which leaves nothing behind."`
 	Chaos chaos.Command  `cmd:"" help:"Run your program against a throw-away cluster under faults, and check that it loses nothing."`

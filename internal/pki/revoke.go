@@ -127,7 +127,9 @@ func (d *Directory) updateCRLs() error {
 
 // crlOf returns the earlier list of a CA if that is complete, and otherwise signs a new one. It returns nil
 // for a CA that has revoked nothing and cannot sign, so that a CA whose key is lost can be replaced.
-func (d *Directory) crlOf(ca *x509.Certificate, earlier []*x509.RevocationList) (*x509.RevocationList, error) {
+func (d *Directory) crlOf(
+	ca *x509.Certificate, earlier []*x509.RevocationList,
+) (*x509.RevocationList, error) {
 	list := &x509.RevocationList{Number: new(big.Int)}
 	at := slices.IndexFunc(earlier, func(l *x509.RevocationList) bool { return l.CheckSignatureFrom(ca) == nil })
 	if at >= 0 {

@@ -38,4 +38,5 @@ else
 fi
 # The other tests of the folder need no Prometheus, and run with the other Go tests.
 cd ../..
-PROMETHEUS=$(command -v prometheus) go run ./tests/harness/runner test dashboards -run '^TestDashboardsShowData$' -- ./tests/inprocess/monitoring
+PROMETHEUS=$(command -v prometheus) go run ./tests/harness/runner test dashboards \
+  -run '^Test(DashboardsShowData|PrometheusScrapesASecuredCluster)$' -- ./tests/inprocess/monitoring ./tests/repo/pages

@@ -1,13 +1,16 @@
 # Scrapes the three nodes of a cluster that runs on this machine: put the addresses of your own in their place
 # (bind.metrics of each node; port 10000 + node id by default), and the name of your cluster.
 #
-# For a cluster with logins, create a user:
+# For a secured cluster, create a user. The folder cluster is that of chronik-server init:
 #
-#     chronik-server user set prometheus
-#     chronik-server acl allow prometheus describe cluster
+#     (umask 077; openssl rand -hex 16 > chronik.password)
+#     chronik-server user set prometheus --new-password-file chronik.password -F cluster/admin.properties
+#     chronik-server acl allow prometheus describe cluster -F cluster/admin.properties
+#     cp cluster/certs/ca.pem .
 #
-# Put its password into chronik.password and the CA of admin.tls into ca.pem, both beside this file. Then remove the #
-# before scheme, tls_config and basic_auth in both jobs, and write the targets with the hosts that their certificates name.
+# Put chronik.password and ca.pem beside this file, and let the account of Prometheus read them. Then remove the # before
+# scheme, tls_config and basic_auth in both jobs, and write the targets with the hosts that their certificates name,
+# such as node-1.example:10001.
 global:
   scrape_interval: 15s
 

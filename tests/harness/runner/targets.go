@@ -44,7 +44,8 @@ var targets = []target{
 	{name: "console", paths: "tests/interop/console tests/install.sh"},
 	{name: "mirrors", paths: "tests/interop/mirrors" + clients},
 	{name: "imports", paths: "tests/interop/imports" + clients},
-	{name: "manual", paths: "tests/interop/manual tests/install.sh docs/start docs/use"},
+	{name: "manual", paths: "tests/interop/manual tests/install.sh docs/start docs/use" +
+		" tests/repo/pages docs/operate/security.md tests/bench/kafka"},
 	{name: "packages", paths: "."},
 	{name: "race", byPackage: true, paths: "."},
 

@@ -137,18 +137,18 @@ func (n *node) checkKafkaAPIs() {
 		}
 		for version := range request.MaxVersion() + 1 {
 			for _, hasBegun := range []bool{false, true} {
-				stranger := &node{t: n.t, conn: must(n.Cluster.Dial(n.t.Context(), "tcp", closed))}
+				client := &node{t: n.t, conn: must(n.Cluster.Dial(n.t.Context(), "tcp", closed))}
 				if hasBegun {
-					stranger.ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: config.Plain})
+					client.ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: config.Plain})
 				}
 				request.SetVersion(version)
-				must(stranger.conn.Write(formatter.AppendRequest(nil, request, 1)))
+				must(client.conn.Write(formatter.AppendRequest(nil, request, 1)))
 				// A request that is served in silence, as Produce with acks=0 is, leaves the connection open.
-				_ = stranger.conn.SetReadDeadline(time.Now().Add(10 * time.Second)) // It is in memory.
-				if answer, err := io.ReadAll(stranger.conn); len(answer) > 0 || os.IsTimeout(err) {
+				_ = client.conn.SetReadDeadline(time.Now().Add(10 * time.Second)) // It is in memory.
+				if answer, err := io.ReadAll(client.conn); len(answer) > 0 || os.IsTimeout(err) {
 					n.t.Errorf("%s %d: got %d bytes and %v, want a closed connection", key.Name(), version, len(answer), err)
 				}
-				_ = stranger.conn.Close() // The node has closed it.
+				_ = client.conn.Close() // The node has closed it.
 			}
 		}
 	}

@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 . tests/install.sh
 
 missing=()
-for pair in javac:default-jdk-headless mvn:maven node:nodejs npm:npm curl:curl; do
+for pair in javac:default-jdk-headless mvn:maven node:nodejs npm:npm curl:curl kcat:kcat; do
   command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
 done
 python3 -c 'import ensurepip, venv' || missing+=(python3 python3-venv)
@@ -18,4 +18,5 @@ postgres=$(cached manual-postgres fill_postgres)
 mkdir -p "$postgres/bin"
 ln -sf "$postgres"/conda/bin/{initdb,postgres,pg_isready,createdb,psql} "$postgres/bin"
 
+KCAT=$(command -v kcat) go run ./tests/harness/runner test properties -run '^TestOtherClientsTakeTheProperties$' -- ./tests/repo/pages
 PATH=$postgres/bin:$PATH go run ./tests/harness/runner test manual -parallel 2 -timeout 60m "$@" -- ./tests/interop/manual

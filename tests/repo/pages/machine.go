@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ type machine struct {
 	name              string
 	root              string // its /
 	kafka, raft, http string
+	secured           string // of the listener that init --from adds
 	process           *node.Process
 	environ           []string // overrides the usual variables
 }
@@ -28,20 +30,21 @@ type machine struct {
 type world struct {
 	t        *testing.T
 	binary   string
+	tools    string // a folder of programs that stand in for those of the machine
 	machines map[string]*machine
 }
 
 func newWorld(t *testing.T, binary string, count int) *world {
-	w := &world{t: t, binary: binary, machines: map[string]*machine{}}
+	w := &world{t: t, binary: binary, tools: t.TempDir(), machines: map[string]*machine{}}
 	for id := 1; id <= count; id++ {
 		m := &machine{name: fmt.Sprintf("node-%d", id), root: t.TempDir()}
-		for _, address := range []*string{&m.kafka, &m.raft, &m.http} {
+		for _, address := range []*string{&m.kafka, &m.raft, &m.http, &m.secured} {
 			var err error
 			if *address, err = node.FreeAddress(); err != nil {
 				t.Fatal(err)
 			}
 		}
-		for _, folder := range []string{"etc/chronik", "var/lib", "backup", "mnt/fast"} {
+		for _, folder := range []string{"etc/chronik", "usr/share/chronik", "var/lib", "backup", "mnt/fast"} {
 			if err := os.MkdirAll(filepath.Join(m.root, folder), 0o755); err != nil {
 				t.Fatal(err)
 			}
@@ -62,13 +65,38 @@ func (w *world) end() {
 
 // places returns pairs of what a page writes and what it is here, for one machine.
 func (w *world) places(m *machine) (pairs []string) {
-	for _, folder := range []string{"/etc/chronik", "/var/lib/chronik", "/backup", "/mnt/fast", "/mnt/disk"} {
+	for _, folder := range []string{
+		"/etc/chronik", "/usr/share/chronik", "/var/lib/chronik", "/backup", "/mnt/fast", "/mnt/disk",
+	} {
 		pairs = append(pairs, folder, filepath.Join(m.root, folder))
 	}
 	for _, other := range w.machines {
-		pairs = append(pairs, other.name+".example:9092", other.kafka, other.name+".example:5001", other.raft)
+		pairs = append(pairs, other.addresses(other.name+".example")...)
 	}
-	return pairs
+	return slices.Concat(pairs, m.addresses("0.0.0.0"), m.addresses("127.0.0.1"))
+}
+
+// addresses returns pairs of a usual port on a host and the machine's address for it, if it has any.
+func (m *machine) addresses(host string) []string {
+	if m.kafka == "" {
+		return nil
+	}
+	return []string{
+		host + ":9092", m.kafka, host + ":9093", m.secured, host + ":5001", m.raft, host + ":10001", m.http,
+	}
+}
+
+// runs reports whether the machine's node runs.
+func (m *machine) runs() bool {
+	if m.process == nil {
+		return false
+	}
+	select {
+	case <-m.process.Exited():
+		return false
+	default:
+		return true
+	}
 }
 
 func (w *world) here(m *machine, text string) string {
@@ -137,7 +165,7 @@ func (w *world) do(s *step) (string, error) {
 	defer cancel()
 	command := exec.CommandContext(ctx, "bash", "-c", w.here(m, s.text))
 	command.Dir = m.root
-	command.Env = append(w.environ(m), "PATH="+filepath.Dir(w.binary)+":"+os.Getenv("PATH"))
+	command.Env = append(w.environ(m), "PATH="+w.tools+":"+filepath.Dir(w.binary)+":"+os.Getenv("PATH"))
 	output, err := command.CombinedOutput()
 	return aligned(w.there(m, string(output))), err
 }
@@ -197,12 +225,7 @@ func (w *world) exitReason(m *machine) (string, error) {
 // serving returns the addresses of the nodes that run.
 func (w *world) serving() (addresses []string) {
 	for _, m := range w.machines {
-		if m.process == nil {
-			continue
-		}
-		select {
-		case <-m.process.Exited():
-		default:
+		if m.runs() {
 			addresses = append(addresses, m.kafka)
 		}
 	}

@@ -25,7 +25,7 @@ func (s *step) refuses() bool {
 }
 
 var (
-	prompt = regexp.MustCompile(`^(node-[0-9])\$ (.*)$`)
+	prompt = regexp.MustCompile(`^(node-[0-9]|laptop)\$ (.*)$`)
 	title  = regexp.MustCompile(`^# (node-[0-9](?:, node-[0-9])*): (/\S+)$`)
 )
 

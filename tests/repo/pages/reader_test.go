@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"strings"
@@ -61,7 +62,7 @@ func (r *reader) follow(s step) string {
 		s.text = r.exports[s.machine] + s.text
 	}
 	printed, err := r.finish(&s)
-	r.t.Logf("%s$ %s\n%s", s.machine, s.text, printed)
+	r.t.Logf("%s$ %s\n%s", s.machine, cmp.Or(s.file, s.text), printed)
 	if (err != nil) != s.refuses() {
 		r.t.Fatalf("%q: got the error %v\n%s%s", s.text, err, printed, r.logs())
 	}

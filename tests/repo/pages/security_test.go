@@ -1,76 +1,178 @@
 package pages
 
 import (
+	"errors"
 	"fmt"
-	"path/filepath"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// TestSecureACluster follows the page from an open cluster with records to a secured one. All nodes are on
-// 127.0.0.1 here, so their certificates name that address too.
-func TestSecureACluster(t *testing.T) {
+// newSecuredCluster follows the first section of security.md.
+func newSecuredCluster(t *testing.T) *operator {
+	o := newOperator(t)
+	o.followAll(o.steps("Start a secured cluster"))
+	o.asAdmin("topic create orders invoices")
+	o.run(laptop, "seq 10 | chronik-server write orders -F cluster/admin-librdkafka.properties")
+	return o
+}
+
+func TestStartASecuredCluster(t *testing.T) {
 	t.Parallel()
-	r := newReader(t)
-	r.run("node-1", "chronik-server topic create orders invoices && seq 10 | chronik-server write orders")
-	text := r.open("security.md")
-	r.run("node-1", r.remoteShell()+strings.Replace(block(text, "sh"), "cert node ", "cert node --also 127.0.0.1 ", 1))
+	o := newSecuredCluster(t)
+	if steps := o.steps("Start a secured cluster"); len(steps) > 5 {
+		t.Errorf("a new cluster takes %d commands, want 5 at most", len(steps))
+	}
+	o.followAll(o.steps("Let an application in"))
+	o.checkApplication()
+	o.checkClosed("9092")
 
-	var anonymous []step
-	for _, s := range read(strings.Split(text, "\n")) {
-		switch {
-		case s.file != "":
-			r.configureAll(s.text)
-		case strings.Contains(s.text, "client.properties"):
-			password := strings.TrimSpace(r.run("node-1", "cat billing.password"))
-			r.write(s.machine, filepath.Join(r.machines[s.machine].root, "client.properties"),
-				strings.Replace(block(text, "properties"), "PASSWORD", password, 1))
-			r.follow(s)
-		case s.heading == "See that anonymous clients are refused":
-			anonymous = append(anonymous, s)
-		default:
-			r.follow(s)
-		}
+	o.followAll(o.steps("Renew and revoke certificates"))
+	for _, step := range []string{"add", "switch", "finish"} {
+		o.run(laptop, "chronik-server cert replace-ca "+step+" --dir cluster/certs && sh cluster/deploy.sh")
+		o.awaitCertificates()
+	}
+	if o.asAdmin("cluster status --wait 60s"); o.restarts > 0 {
+		t.Errorf("got %d restarts for new certificates", o.restarts)
 	}
 
-	if len(anonymous) != 3 {
-		t.Fatalf("the page tries %d ports, want 3", len(anonymous))
-	}
-	for name, m := range r.machines {
-		for _, s := range anonymous {
-			s.text = strings.NewReplacer("node-1.example:10001", m.http, "node-1", name).Replace(s.text)
-			r.follow(s)
-		}
-	}
-	const asBilling = " --command-config client.properties"
-	if got := r.run("node-2", "chronik-server read orders --group billing"+asBilling); len(strings.Fields(got)) != 10 {
-		t.Errorf("the application reads %q, want the 10 records of the open cluster", got)
-	}
-	if got := r.run("node-2", "! echo x | chronik-server write orders"+asBilling); !strings.Contains(got, "AUTHORIZATION_FAILED") {
-		t.Errorf("a write without an ACL: got %q", got)
+	o.run("node-1", "echo '# mine' >> /etc/chronik/chronik.toml")
+	o.prints("! sh cluster/deploy.sh", "has been edited")
+	o.run("node-1", "rm /etc/chronik/installed.toml")
+	o.prints("! sh cluster/deploy.sh", "has the data of a cluster")
+	o.run("node-1", "grep '# mine' /etc/chronik/chronik.toml")
+}
+
+// awaitCertificates waits until each node serves the certificate in its file, which takes up to a second.
+func (o *operator) awaitCertificates() {
+	for id := 1; id <= 3; id++ {
+		o.run(laptop, fmt.Sprintf("until openssl s_client -connect node-%d.example:9092 </dev/null 2>/dev/null | "+
+			"openssl x509 | cmp -s - cluster/node-%[1]d/node.pem; do sleep 0.1; done", id))
 	}
 }
 
-// configureAll gives each node the file that the page shows for the first one.
-func (r *reader) configureAll(text string) {
-	for name, m := range r.machines {
-		own := strings.NewReplacer("node_id = 1", "node_id = "+strings.TrimPrefix(name, "node-"),
-			`advertise = "node-1`, `advertise = "`+name, "0.0.0.0:9092", m.kafka)
-		r.write(name, configFile, own.Replace(text))
-		m.environ = []string{"CHRONIK_BIND=", "CHRONIK_BIND_RAFT=" + m.raft}
+// checkApplication acts as the user billing, with the properties that the page describes.
+func (o *operator) checkApplication() {
+	o.run(laptop, `sed "s/=admin/=billing/; s/password=.*/password=$(cat billing.password)/" `+
+		"cluster/admin-librdkafka.properties > billing.properties")
+	o.prints("chronik-server read orders --group billing -F billing.properties | wc -l", "10")
+	o.prints("echo paid | chronik-server write invoices -F billing.properties", "1 record written")
+	o.prints("! echo x | chronik-server write orders -F billing.properties", "AUTHORIZATION_FAILED")
+}
+
+// checkClosed tries each node without credentials, and checks its configuration on its machine.
+func (o *operator) checkClosed(kafkaPort string) {
+	password := strings.TrimSpace(o.run(laptop, "cat cluster/admin.password"))
+	for id := 1; id <= 3; id++ {
+		name := fmt.Sprint("node-", id)
+		own := strings.NewReplacer("node-1", name, ":9092", ":"+kafkaPort)
+		for _, s := range o.steps("See that anonymous clients are refused") {
+			s.text = own.Replace(s.text)
+			o.follow(s) // Numbers may differ in what it prints.
+		}
+		o.run(name, "chronik-server config check --production")
+		o.run(name, "CHRONIK_PASSWORD="+password+" chronik-server cluster status --user admin --wait 60s")
+		o.run(name, `test ! -e /etc/chronik/ca.key && test -z "$(find /etc/chronik -type f -perm /o=rwx)"`)
 	}
 }
 
-// remoteShell defines scp for the folders that stand for machines. The page uses ssh only to give files to
-// the account of the service, which does not exist here.
-func (r *reader) remoteShell() string {
-	script := "set -e\nssh() { :; }\nscp() { case $2 in\n"
-	for name, m := range r.machines {
-		// The quotes keep the path from being replaced with that of the machine that runs the script.
-		script += fmt.Sprintf("root@%s.example:*) cp $1 %s/etc/'chronik'/${2##*/} ;;\n", name, m.root)
+// TestSecureARunningCluster follows the page while producers and a consumer group keep running.
+func TestSecureARunningCluster(t *testing.T) {
+	t.Parallel()
+	o := newOperator(t)
+	for id := 1; id <= 3; id++ {
+		name := fmt.Sprint("node-", id)
+		o.write(name, configFile, fileOfOpenNode(name))
+		o.run(name, "systemctl start chronik")
 	}
-	return script + "*) false ;; esac; }\n"
+	o.run("node-1", "chronik-server cluster status --wait 60s")
+	o.run("node-1", "chronik-server topic create orders invoices && seq 10 | chronik-server write orders")
+	o.run("node-1", fmt.Sprint("chronik-server topic create load --partitions ", loadPartitions))
+	app := newApplication(o)
+	o.whileDown = app.awaitProgress
+
+	steps := o.steps("Secure a running cluster")
+	finish := slices.IndexFunc(steps, func(s step) bool { return strings.HasSuffix(s.text, "--finish") })
+	o.followAll(steps[:finish-1])
+	if o.run(laptop, "! sh cluster/deploy.sh --finish"); o.restarts > 0 {
+		t.Fatal("the second restart has begun before the first")
+	}
+	o.followAll(steps[finish-1 : finish])
+	o.run(laptop, "sh cluster/deploy.sh")
+	o.prints("! sh cluster/deploy.sh --finish", "still use the open listener")
+
+	o.followAll(o.steps("Let an application in"))
+	o.asAdmin("acl allow billing write load")
+	o.asAdmin("acl allow billing read load --group load")
+	app.moveTo(o.file("billing.password"))
+	o.run(laptop, "while chronik-server client list -F cluster/admin.properties | grep ' kafka '; do sleep 0.1; done")
+	o.followAll(steps[finish:])
+	o.run(laptop, "sh cluster/deploy.sh --finish && rm cluster/*/finish && sh cluster/deploy.sh")
+	if o.restarts != 6 {
+		t.Errorf("got %d restarts, want two for each node", o.restarts)
+	}
+
+	app.stopAndVerify()
+	o.checkApplication()
+	o.checkClosed("9093")
+	o.prints("! chronik-server topic list --server node-1.example:9092", "nothing listens")
+	o.run("node-2", "grep \"rack = 'node-2'\" /etc/chronik/chronik.toml && grep 'our node' /etc/chronik/chronik.toml.~1~")
+}
+
+// TestGoToProduction runs the commands and settings of production.md on a secured cluster.
+func TestGoToProduction(t *testing.T) {
+	t.Parallel()
+	o := newSecuredCluster(t)
+	text := o.open("production.md")
+	for id := 1; id <= 3; id++ {
+		o.edit(o.file(fmt.Sprintf("cluster/node-%d/chronik.toml", id)), func(file string) string { return block(text, "toml") + file })
+	}
+	if o.run(laptop, "sh cluster/deploy.sh"); o.restarts != 3 {
+		t.Errorf("got %d restarts, want one for each node", o.restarts)
+	}
+	o.prints("chronik-server config get log.retention_time -F cluster/admin.properties", "1d")
+	o.asAdmin("topic list")
+
+	smaller := strings.NewReplacer("--partitions 48", "--partitions 3", "--rate 102400", "--rate 100", "--for 20m", "--for 1s", "120GiB", "1MiB")
+	bench := smaller.Replace(block(text, "sh"))
+	o.prints(bench, "P99")
+	o.machines["node-3"].process.Kill()
+	o.run("node-3", "mv /var/lib/chronik /var/lib/chronik.old")
+	o.run("node-3", "systemctl start chronik")
+	o.asAdmin("cluster status --wait 60s")
+	o.prints("chronik-server read orders -F cluster/admin.properties | wc -l", "10")
+}
+
+// TestATrialRunsFromItsFolder runs the commands that init prints for nodes on one machine.
+func TestATrialRunsFromItsFolder(t *testing.T) {
+	t.Parallel()
+	for _, count := range []int{1, 3} {
+		o := newOperator(t)
+		printed := o.run(laptop, "chronik-server init --in-place --dir 'our trial é'"+strings.Repeat(" localhost", count))
+		var ports []string
+		for i := range count {
+			m := o.machines[fmt.Sprint("node-", i+1)]
+			for port, address := range map[int]string{9092: m.kafka, 5001: m.raft, 10001: m.http} {
+				ports = append(ports, fmt.Sprint(":", port+i), address[strings.LastIndex(address, ":"):])
+			}
+		}
+		started := regexp.MustCompile(`(?m)start --config '(.*)' &$`).FindAllStringSubmatch(printed, -1)
+		for i, command := range started {
+			m := o.machines[fmt.Sprint("node-", i+1)]
+			o.edit(o.file(command[1]), strings.NewReplacer(ports...).Replace)
+			file := o.here(m, configFile)
+			if err := errors.Join(os.Remove(file), os.Symlink(o.file(command[1]), file), o.start(m)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		o.edit(o.file("our trial é/admin.properties"), strings.NewReplacer(ports...).Replace)
+		lines := strings.Split(strings.TrimSpace(printed), "\n")
+		if o.prints(lines[len(lines)-1], "healthy"); len(started) != count {
+			t.Errorf("got %s, want the commands for %d nodes", printed, count)
+		}
+	}
 }
 
 // block returns the first code block of a kind.

@@ -1,0 +1,32 @@
+#!/bin/sh
+# Sends each node its folder over ssh, and runs install.sh there, one node after the other. It stops at the
+# first failure, and can be repeated. It logs in as root, or as $DEPLOY_USER and then uses sudo.
+#
+#   sh deploy.sh            installs what has changed
+#   sh deploy.sh --finish   after init --from: closes the cluster to clients and nodes without credentials
+set -eu
+cd "$(dirname "$0")"
+
+deploy() {
+  while read -r folder host _; do
+    echo "$folder on $host"
+    # The option -h sends the files that the links name.
+    tar -chf - -C "$folder" . | ssh "${DEPLOY_USER:-root}@$host" 'set -e; cd "$(mktemp -d)"; trap "rm -r $PWD" EXIT
+      tar -xf - --no-same-owner;' "${DEPLOY_USER:+sudo}" sh install.sh
+  done <nodes.txt
+}
+
+case $* in
+"") ;;
+--finish | "--finish --disconnect")
+  # Nothing is closed unless the administrator can log in, and every node has had its first restart.
+  clients=$(chronik-server client list --of ANONYMOUS --command-config admin.properties)
+  if [ "$*" = --finish ] && echo "$clients" | grep ' kafka '; then
+    echo "deploy.sh: these clients still use the open listener; --finish --disconnect shuts them out" >&2 && exit 1
+  fi
+  deploy >/dev/null
+  for folder in node-*/; do touch "${folder}finish"; done
+  ;;
+*) echo "usage: sh deploy.sh [--finish [--disconnect]]" >&2 && exit 2 ;;
+esac
+deploy
