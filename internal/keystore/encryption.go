@@ -20,19 +20,24 @@ const (
 
 var errPassword = errors.New("the password is missing or wrong, or the file is damaged")
 
-// legacyCiphers are the ciphers of RFC 7292, appendix C, that Java 8 and OpenSSL 1 write.
-var legacyCiphers = map[string]struct {
+type blockCipher struct {
 	keyBytes int
 	create   func(key []byte) (cipher.Block, error)
-}{
+}
+
+// legacyCiphers are the ciphers of RFC 7292, appendix C, that Java 8 and OpenSSL 1 write.
+var legacyCiphers = map[string]blockCipher{
 	"1.2.840.113549.1.12.1.3": {24, des.NewTripleDESCipher},
 	"1.2.840.113549.1.12.1.5": {16, newRC2},
 	"1.2.840.113549.1.12.1.6": {5, newRC2},
 }
 
-// aesKeyBytes has the ciphers of PBES2, which are AES in CBC mode.
-var aesKeyBytes = map[string]int{
-	"2.16.840.1.101.3.4.1.2": 16, "2.16.840.1.101.3.4.1.22": 24, "2.16.840.1.101.3.4.1.42": 32,
+// pbes2Ciphers are those of PBES2, in CBC mode. openssl req encrypts new keys with the last.
+var pbes2Ciphers = map[string]blockCipher{
+	"2.16.840.1.101.3.4.1.2":  {16, aes.NewCipher},
+	"2.16.840.1.101.3.4.1.22": {24, aes.NewCipher},
+	"2.16.840.1.101.3.4.1.42": {32, aes.NewCipher},
+	"1.2.840.113549.3.7":      {24, des.NewTripleDESCipher},
 }
 
 // encryptedKey is the EncryptedPrivateKeyInfo of PKCS #8.
@@ -169,25 +174,21 @@ func pbes2Decrypter(der []byte, password string) (cipher.BlockMode, error) {
 	if !parses(der, &parameters) {
 		return nil, errDamaged
 	}
-	keyBytes, known := aesKeyBytes[parameters.Use.Algorithm.String()]
+	chosen, known := pbes2Ciphers[parameters.Use.Algorithm.String()]
 	if !known {
 		return nil, unsupported(parameters.Use.Algorithm)
 	}
+	key, err := deriveKey(parameters.Derivation, password, chosen.keyBytes)
+	if err != nil {
+		return nil, err
+	}
+	block, err := chosen.create(key)
+	if err != nil {
+		return nil, err
+	}
 	iv := parameters.Use.Parameters
-	if iv.Tag != asn1.TagOctetString || len(iv.Bytes) != aes.BlockSize {
+	if iv.Tag != asn1.TagOctetString || len(iv.Bytes) != block.BlockSize() {
 		return nil, errDamaged
-	}
-	derivation, err := parsePBKDF2(parameters.Derivation)
-	if err != nil {
-		return nil, err
-	}
-	key, err := derivation.key(password, keyBytes)
-	if err != nil {
-		return nil, err
-	}
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil, err
 	}
 	return cipher.NewCBCDecrypter(block, iv.Bytes), nil
 }

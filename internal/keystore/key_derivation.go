@@ -12,6 +12,8 @@ import (
 	"hash"
 	"slices"
 	"unicode/utf16"
+
+	"golang.org/x/crypto/scrypt"
 )
 
 // A file chooses how much work its password takes, and nothing interrupts that work. So a file that asks for
@@ -54,45 +56,28 @@ func checkIterations(count int) error {
 	return nil
 }
 
-// checkWork returns an error if an encrypted PEM key exceeds the limits. Package pkcs8 derives nothing for
-// an algorithm that is not checked here.
-func checkWork(der []byte) error {
-	var key encryptedKey
-	var parameters scheme
-	if !parses(der, &key) {
-		return errDamaged
+// deriveKey derives size bytes from a password with PBKDF2 or scrypt (RFC 7914).
+func deriveKey(algorithm pkix.AlgorithmIdentifier, password string, size int) ([]byte, error) {
+	if algorithm.Algorithm.String() != oidScrypt {
+		parameters, err := parsePBKDF2(algorithm)
+		if err != nil {
+			return nil, err
+		}
+		return parameters.key(password, size)
 	}
-	if key.Algorithm.Algorithm.String() != oidPBES2 {
-		return nil
-	}
-	if !parses(key.Algorithm.Parameters.FullBytes, &parameters) {
-		return errDamaged
-	}
-	switch parameters.Derivation.Algorithm.String() {
-	case oidPBKDF2:
-		_, err := parsePBKDF2(parameters.Derivation)
-		return err
-	case oidScrypt:
-		return checkScrypt(parameters.Derivation.Parameters.FullBytes)
-	}
-	return nil
-}
-
-// checkScrypt limits the memory and the rounds of scrypt (RFC 7914). It multiplies floats, which do not wrap.
-func checkScrypt(der []byte) error {
-	var parameters struct {
+	var cost struct {
 		Salt    []byte
 		N, R, P int
 	}
-	if !parses(der, &parameters) || min(parameters.N, parameters.R, parameters.P) < 1 {
-		return errDamaged
+	if !parses(algorithm.Parameters.FullBytes, &cost) || min(cost.N, cost.R, cost.P) < 1 {
+		return nil, errDamaged
 	}
-	n, r, p := float64(parameters.N), float64(parameters.R), float64(parameters.P)
+	n, r, p := float64(cost.N), float64(cost.R), float64(cost.P) // Products of floats do not wrap.
 	if 128*r*(n+p) > maxScryptBytes || n*r*p > maxIterations {
-		return fmt.Errorf("it asks for more than %d MiB or %d iterations to derive a key from the password",
+		return nil, fmt.Errorf("it asks for more than %d MiB or %d iterations to derive a key from the password",
 			maxScryptBytes>>20, maxIterations)
 	}
-	return nil
+	return scrypt.Key([]byte(password), cost.Salt, cost.N, cost.R, cost.P, size)
 }
 
 type pbkdf2Parameters struct {

@@ -2,16 +2,12 @@ package keystore
 
 import (
 	"bytes"
-	"cmp"
-	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/youmark/pkcs8"
-
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Passwords open a key store. An empty Key means that the key has the password of the store.
@@ -51,7 +47,7 @@ func ServerCAs(file pemfile.File, password string) (pemfile.File, error) {
 
 func convert(file pemfile.File, passwords Passwords, wanted selection) (_ pemfile.File, err error) {
 	defer func() {
-		if recover() != nil { // The libraries do not check the length of an encrypted key.
+		if recover() != nil { // The JKS library does not check the length of an encrypted key.
 			err = fmt.Errorf("%s: an encrypted entry is damaged", file.Path)
 		}
 	}()
@@ -61,7 +57,7 @@ func convert(file pemfile.File, passwords Passwords, wanted selection) (_ pemfil
 	case isPKCS12(file.Text):
 		file.Text, err = fromPKCS12(file.Text, passwords, wanted)
 	case wanted == keysAndCertificates && passwords != Passwords{}:
-		file.Text, err = decryptKeys(file, cmp.Or(passwords.Key, passwords.Store))
+		file.Text, err = decryptKeys(file, passwords)
 	}
 	if err != nil {
 		return file, fmt.Errorf("%s: %w", file.Path, err)
@@ -69,30 +65,25 @@ func convert(file pemfile.File, passwords Passwords, wanted selection) (_ pemfil
 	return file, nil
 }
 
-// decryptKeys returns the text of a PEM file, followed by those of its keys that the password decrypts.
-func decryptKeys(file pemfile.File, password string) ([]byte, error) {
-	encrypted := file.EncryptedKeys()
+// decryptKeys returns the text of a PEM file, followed by those of its keys that a password decrypts.
+func decryptKeys(file pemfile.File, passwords Passwords) ([]byte, error) {
 	var decrypted []byte
-	for _, der := range encrypted {
-		if err := checkWork(der); err != nil {
-			return nil, fmt.Errorf("the key cannot be decrypted: %w", err)
-		}
-		if key, err := pkcs8.ParsePKCS8PrivateKey(der, []byte(password)); err == nil {
-			if decrypted, err = appendKey(decrypted, key); err != nil {
-				return nil, err
-			}
+	var failure error
+	for _, encrypted := range file.EncryptedKeys() {
+		if der, err := (entry{der: encrypted, encrypted: true}).privateKey(passwords); err != nil {
+			failure = fmt.Errorf("the key cannot be decrypted: %w", err)
+		} else {
+			decrypted = appendPEM(decrypted, "PRIVATE KEY", der)
 		}
 	}
-	if len(encrypted) > 0 && decrypted == nil {
-		return nil, errors.New("the key cannot be decrypted: its password is missing or wrong, or the cipher " +
-			"is not one of PBES2")
+	if decrypted == nil {
+		return file.Text, failure
 	}
-	return slices.Concat(file.Text, []byte("\n"), decrypted), nil
-}
-
-func appendKey(text []byte, key any) ([]byte, error) {
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	return appendPEM(text, "PRIVATE KEY", der), err
+	text, err := textfile.Decode(bytes.TrimRight(file.Text, "\x00"))
+	if err != nil { // The zero bytes at the end may belong to UTF-16.
+		text, err = textfile.Decode(file.Text)
+	}
+	return slices.Concat(text, []byte("\n"), decrypted), err
 }
 
 // appendTrusted appends a trusted entry. One that cannot be parsed stays among the CAs, where pemfile skips

@@ -2,6 +2,7 @@ package keystore_test
 
 import (
 	"bytes"
+	"encoding/pem"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,6 +30,7 @@ var keyStores = map[string]keystore.Passwords{
 	"ca-first.p12": {Store: "hush-store"}, "no-mac.p12": {Store: "hush-store"}, "legacy.p12": {Store: "hush-store"},
 	"sha384.p12": {Store: "hush-store"}, "rc2-128.p12": {Store: "hush-störe"}, "plain-key.p12": {Store: "hush-store"},
 	"odd-ca.p12": {Store: "hush-store"}, "odd-ca.jks": {Store: "hush-store"}, "scrypt.pem": {Key: "hush-key"},
+	"legacy.pem": {Key: "hush-key"}, "des3.pem": {Store: "hush-key"},
 }
 
 func TestKeyStoresOfKeytoolAndOpenSSLAreRead(t *testing.T) {
@@ -44,15 +46,35 @@ func TestKeyStoresOfKeytoolAndOpenSSLAreRead(t *testing.T) {
 }
 
 func TestAnEncryptedKeyIsReadAsPeopleSaveIt(t *testing.T) {
-	file := read(t, "encrypted.pem")
-	file.Text = append([]byte("\ufeff"), bytes.ReplaceAll(file.Text, []byte("\n"), []byte("\r\n  "))...)
-	file, err := keystore.Keys(file, keystore.Passwords{Store: "hush-other", Key: "hush-key"})
-	if err == nil {
-		_, err = pemfile.ParseKeyPair(file, file, time.Now())
+	passwords, text := keystore.Passwords{Store: "hush-other", Key: "hush-key"}, string(read(t, "encrypted.pem").Text)
+	inUTF16 := func(text string) string { return "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" }
+	for _, saved := range []string{"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n  "), inUTF16(text), text + "\x00"} {
+		file, err := keystore.Keys(pemfile.File{Text: []byte(saved)}, passwords)
+		if err == nil {
+			_, err = pemfile.ParseKeyPair(file, file, time.Now())
+		}
+		if err != nil {
+			t.Errorf("%.20q: %v", saved, err)
+		}
 	}
-	if err != nil {
-		t.Error(err)
+	certificate, _, _ := strings.Cut(text, "-----BEGIN ENCRYPTED")
+	file, err := keystore.Keys(pemfile.File{Text: []byte(inUTF16(certificate))}, passwords)
+	if found, _ := file.Certificates(); err != nil || len(found) == 0 {
+		t.Errorf("the certificate beside an encrypted key is lost: %v", err)
 	}
+}
+
+func FuzzEncryptedKey(f *testing.F) {
+	for _, name := range []string{"encrypted.pem", "legacy.pem", "des3.pem"} {
+		f.Add(read(f, name).EncryptedKeys()[0])
+	}
+	f.Fuzz(func(t *testing.T, der []byte) {
+		file := pemfile.File{Text: pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: der})}
+		_, err := keystore.Keys(file, keystore.Passwords{Store: "hush-key"})
+		if err != nil && strings.Contains(err.Error(), "an encrypted entry is damaged") {
+			t.Errorf("the parser has panicked: %v", err)
+		}
+	})
 }
 
 func TestATrustStoreTrustsWhatJavaDoes(t *testing.T) {

@@ -22,7 +22,8 @@ const (
 	oidTrustedKeyUsage = "2.16.840.1.113894.746875.1.1"
 )
 
-var errDamaged = errors.New("it is damaged or incomplete, or is not encoded in DER")
+var errDamaged = errors.New("it is damaged or incomplete, or is not encoded in DER, into which " +
+	"keytool -importkeystore converts a store")
 
 type contentInfo struct {
 	Type    asn1.ObjectIdentifier
@@ -243,5 +244,5 @@ func parses(der []byte, into any) bool {
 }
 
 func unsupported(id asn1.ObjectIdentifier) error {
-	return fmt.Errorf("it uses %s, which is not supported; openssl pkcs12 -nodes converts it to PEM", id)
+	return fmt.Errorf("it uses %s, which is not supported; openssl converts it to unencrypted PEM", id)
 }

@@ -3,6 +3,7 @@ package keystore_test
 import (
 	"bytes"
 	"encoding/pem"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -109,8 +110,9 @@ func FuzzPKCS12(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
 		file, err := keystore.Trusted(pemfile.File{Text: content}, "hush-store")
-		if err != nil && strings.Contains(err.Error(), "an encrypted entry is damaged") {
-			t.Errorf("the parser has panicked: %v", err)
+		_, keyErr := keystore.Keys(pemfile.File{Text: content}, keystore.Passwords{Store: "hush-store"})
+		if both := fmt.Sprint(err, keyErr); strings.Contains(both, "an encrypted entry is damaged") {
+			t.Errorf("the parser has panicked: %s", both)
 		}
 		if err == nil && !bytes.Equal(file.Text, content) && bytes.Contains(file.Text, []byte("KEY-")) {
 			t.Errorf("got %q", file.Text)

@@ -20,6 +20,8 @@ trust -keystore trust.jks -storetype JKS -storepass hush-store
 trust -keystore trust.p12 -storetype PKCS12 -storepass hush-store
 { cat "$work/pem"; openssl pkcs8 -topk8 -in "$work/key" -passout pass:hush-key; } >encrypted.pem
 { cat "$work/pem"; openssl pkcs8 -topk8 -scrypt -in "$work/key" -passout pass:hush-key; } >scrypt.pem
+{ cat "$work/pem"; openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in "$work/key" -passout pass:hush-key; } >legacy.pem
+{ cat "$work/pem"; openssl pkcs8 -topk8 -v2 des3 -v2prf hmacWithSHA512 -in "$work/key" -passout pass:hush-key; } >des3.pem
 
 # These stores differ in the order and the kinds of their entries. Go cannot parse the curve of the CA "odd".
 issue -subj /CN=clients -keyout "$work/clients.key" -out "$work/clients.pem"
