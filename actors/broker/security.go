@@ -196,6 +196,9 @@ func listOf(text string) []string {
 // serverTLS loads the certificate of a listener, and reloads it on every change until the node stops.
 func (s *security) serverTLS(endpoint tlsfiles.Endpoint) (*tls.Config, error) {
 	endpoint.Options.Log, endpoint.Options.Metrics = s.options.Log, s.metrics
+	if !endpoint.Options.Peer {
+		endpoint.Options.Disconnect = func() bool { return s.view.policy.Config().Access.DisconnectRevoked }
+	}
 	reloader, err := certs.Open(endpoint.Files, endpoint.Options)
 	if err != nil {
 		return nil, err

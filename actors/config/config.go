@@ -92,6 +92,7 @@ type PeerTLS struct {
 	Cert string `toml:"cert" scope:"node" is:"path" help:"PEM file or key store with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
 	Key  string `toml:"key" scope:"node" is:"path" help:"PEM file or key store with the private key of peer_tls.cert"`
 	CA   string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign the certificates of all nodes"`
+	CRL  string `toml:"crl" scope:"node" is:"path" help:"PEM or DER file with the revocation lists of the CAs in peer_tls.ca"`
 
 	AllowPlaintext bool `toml:"allow_plaintext" scope:"node" default:"false" help:"also connect with nodes that have no [peer_tls], so that TLS can be turned on or off node by node; they need peer_secret if it is set"`
 
@@ -174,7 +175,7 @@ type Access struct {
 	TokenSecret    string        `toml:"token_secret" scope:"node" is:"secret" help:"secret from which the HMACs of delegation tokens are derived, the same on all nodes; empty disables delegation tokens (delegation.token.secret.key)"`
 	Reauthenticate time.Duration `toml:"reauthenticate" scope:"cluster" default:"unlimited" range:"1s..,unlimited" zero:"default" stricter:"lower" guards:"true" property:"connections.max.reauth.ms" help:"maximum lifetime of a SASL session; a client that does not re-authenticate in time (KIP-368) is disconnected (connections.max.reauth.ms)"`
 
-	DisconnectRevoked bool `toml:"disconnect_revoked" scope:"cluster" default:"true" stricter:"true" guards:"true" help:"close a connection when its user is deleted, its password is changed, or its token expires"`
+	DisconnectRevoked bool `toml:"disconnect_revoked" scope:"cluster" default:"true" stricter:"true" guards:"true" help:"close a connection when its user is deleted, its password is changed, its token expires, or its certificate is revoked"`
 }
 
 // First splits FirstUser into a name and a password. Both are empty if FirstUser is.
@@ -306,8 +307,11 @@ type AdminTLS struct {
 	Cert    string `toml:"cert" scope:"node" is:"path" help:"PEM file or key store with the certificate of the HTTP listener; empty: plain HTTP"`
 	Key     string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of admin.tls.cert, unless that file contains it"`
 	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign client certificates for the HTTP listener; the commands of chronik-server trust them too"`
+	CRL     string `toml:"crl" scope:"node" is:"path" help:"PEM or DER file with the revocation lists of the CAs in admin.tls.ca"`
 	Clients string `toml:"clients" scope:"cluster" default:"none" help:"none, requested or required: whether clients of the HTTP listener need a certificate"`
 	Names   string `toml:"names" scope:"cluster" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules); if set, a certificate authenticates its client even without access.acls"`
+
+	MinVersion string `toml:"min_version" scope:"node" default:"1.2" help:"lowest TLS version of the HTTP listener: 1.2 or 1.3"`
 
 	Password    string `toml:"password" scope:"node" is:"secret" help:"password of the key store in admin.tls.cert, or of an encrypted key"`
 	KeyPassword string `toml:"key_password" scope:"node" is:"secret" help:"password of the key in a JKS store, if it is not admin.tls.password"`

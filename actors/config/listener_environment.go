@@ -14,7 +14,7 @@ const listenerVariablePrefix = "CHRONIK_LISTENERS_"
 // listenerKeys are the keys of a listener that variables set as they are. Only advertise is missing.
 var listenerKeys = []string{
 	"name", "bind", "sasl", "users", "tls.cert", "tls.key", "tls.clients", "tls.ca", "tls.names",
-	"tls.password", "tls.key_password", "tls.ca_password",
+	"tls.password", "tls.key_password", "tls.ca_password", "tls.crl", "tls.min_version",
 }
 
 // variable returns the name of the environment variable for a key of the listener.

@@ -37,7 +37,10 @@ type ListenerTLS struct {
 	Key     string `toml:"key" help:"PEM file with the private key of tls.cert, unless that file contains it"`
 	Clients string `toml:"clients" default:"none" help:"none, requested or required: whether clients need a certificate (ssl.client.auth)"`
 	CA      string `toml:"ca" help:"PEM file or trust store with the CAs that sign client certificates"`
+	CRL     string `toml:"crl" help:"PEM or DER file with the revocation lists of the CAs in tls.ca"`
 	Names   string `toml:"names" help:"rules that map a client certificate to a principal; empty: its full distinguished name (ssl.principal.mapping.rules)"`
+
+	MinVersion string `toml:"min_version" default:"1.2" help:"lowest TLS version of the listener: 1.2 or 1.3 (ssl.enabled.protocols)"`
 
 	Password    string `toml:"password" is:"secret" help:"password of the key store in tls.cert, or of an encrypted key"`
 	KeyPassword string `toml:"key_password" is:"secret" help:"password of the key in a JKS store, if it is not tls.password"`
@@ -50,6 +53,12 @@ const (
 	NoCertificates       = "none"
 	CertificatesWelcome  = "requested"
 	CertificatesRequired = "required"
+)
+
+// The values of ListenerTLS.MinVersion and AdminTLS.MinVersion. An empty value means TLS12.
+const (
+	TLS12 = "1.2"
+	TLS13 = "1.3"
 )
 
 // The SASL mechanisms that Listener.SASL can list.
@@ -182,7 +191,8 @@ func (l *Listener) completeTLS(wrong func(key, reason string)) {
 	if t.Clients = strings.ToLower(t.Clients); t.Clients == "" {
 		t.Clients = NoCertificates
 	}
-	checkTLS(t.Cert, t.CA, t.Clients, func(key, reason string) { wrong("tls."+key, reason) })
+	common := AdminTLS{Cert: t.Cert, CA: t.CA, CRL: t.CRL, Clients: t.Clients, MinVersion: t.MinVersion}
+	checkTLS(&common, func(key, reason string) { wrong("tls."+key, reason) })
 	if t.Clients == NoCertificates && t.CA != "" {
 		wrong("tls.ca", "signs the certificates of clients, and clients need none here: set clients")
 	}
@@ -192,17 +202,23 @@ func (l *Listener) completeTLS(wrong func(key, reason string)) {
 }
 
 // checkTLS checks what the listeners for clients and the one for HTTP have in common.
-func checkTLS(cert, ca, clients string, wrong func(key, reason string)) {
-	switch clients {
+func checkTLS(t *AdminTLS, wrong func(key, reason string)) {
+	if t.MinVersion != "" && t.MinVersion != TLS12 && t.MinVersion != TLS13 {
+		wrong("min_version", fmt.Sprintf("%q is neither 1.2 nor 1.3", t.MinVersion))
+	}
+	switch t.Clients {
 	case NoCertificates:
+		if t.CRL != "" {
+			wrong("crl", "revokes the certificates of clients, and clients need none here: set clients")
+		}
 	case CertificatesWelcome, CertificatesRequired:
-		if ca == "" {
+		if t.CA == "" {
 			wrong("ca", "is missing; it has the authorities that sign the certificates of clients")
 		}
 	default:
-		wrong("clients", fmt.Sprintf("%q is not one of none, requested, required", clients))
+		wrong("clients", fmt.Sprintf("%q is not one of none, requested, required", t.Clients))
 	}
-	if cert == "" {
+	if t.Cert == "" {
 		wrong("cert", "is missing; it is the file with the certificate of this listener")
 	}
 }

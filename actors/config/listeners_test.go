@@ -132,3 +132,17 @@ func TestSectionsThatProgramsSetAsAWhole(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestALowestVersionAndARevocationListAreChecked(t *testing.T) {
+	for _, table := range []string{"[[listeners]]\nname = 'a'\nbind = ':1'\n[listeners.tls]", "[admin.tls]", "[registry.tls]"} {
+		for lines, want := range map[string]string{
+			"cert = 'a'\nmin_version = '1.1'": "neither 1.2 nor 1.3", "min_version = '1.3'": "is missing",
+			"cert = 'a'\ncrl = 'b'": "set clients",
+		} {
+			_, _, err := Load(Source{Path: "a.toml", Text: []byte(table + "\n" + lines)})
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s %s: got %v, want %s", table, lines, err, want)
+			}
+		}
+	}
+}

@@ -258,7 +258,7 @@ func (c *Config) expandPaths(home string, found *problems) {
 	c.expandIssuerPaths(home, found)
 	for i := range c.Listeners {
 		t := &c.Listeners[i].TLS
-		for key, field := range map[string]*string{"cert": &t.Cert, "key": &t.Key, "ca": &t.CA} {
+		for key, field := range map[string]*string{"cert": &t.Cert, "key": &t.Key, "ca": &t.CA, "crl": &t.CRL} {
 			path, err := expandPath(*field, home)
 			if err != nil {
 				found.add("", listenersKey+".tls."+key, err.Error())

@@ -31,8 +31,11 @@ type RegistryTLS struct {
 	Cert    string `toml:"cert" scope:"node" is:"path" help:"PEM file or key store with the certificate of the schema registry; empty: plain HTTP"`
 	Key     string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of registry.tls.cert, unless that file contains it"`
 	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file or trust store with the CAs that sign client certificates for the schema registry"`
+	CRL     string `toml:"crl" scope:"node" is:"path" help:"PEM or DER file with the revocation lists of the CAs in registry.tls.ca"`
 	Clients string `toml:"clients" scope:"cluster" default:"none" help:"none, requested or required: whether clients of the schema registry need a certificate"`
 	Names   string `toml:"names" scope:"cluster" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
+
+	MinVersion string `toml:"min_version" scope:"node" default:"1.2" help:"lowest TLS version of the schema registry: 1.2 or 1.3"`
 
 	Password    string `toml:"password" scope:"node" is:"secret" help:"password of the key store in registry.tls.cert, or of an encrypted key"`
 	KeyPassword string `toml:"key_password" scope:"node" is:"secret" help:"password of the key in a JKS store, if it is not registry.tls.password"`

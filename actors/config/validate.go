@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -135,8 +136,9 @@ func (v validator) httpTLS(prefix string, t *AdminTLS) {
 	if t.Names != "" && t.Clients == NoCertificates {
 		v.found.add("", prefix+"names", "has no effect unless "+prefix+"clients is requested or required")
 	}
-	if *t != (AdminTLS{Clients: NoCertificates, Names: t.Names}) {
-		checkTLS(t.Cert, t.CA, t.Clients, func(key, reason string) { v.found.add("", prefix+key, reason) })
+	t.MinVersion = cmp.Or(t.MinVersion, TLS12)
+	if *t != (AdminTLS{Clients: NoCertificates, Names: t.Names, MinVersion: TLS12}) {
+		checkTLS(t, func(key, reason string) { v.found.add("", prefix+key, reason) })
 	}
 }
 

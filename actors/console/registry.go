@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -21,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // The names of the registries that have no URL. Nodes compare them, see search.Query.Registry.
@@ -58,7 +58,7 @@ func OpenExternalRegistry(settings config.ExternalRegistry) (r Registry, err err
 	r.url = strings.TrimRight(settings.URL, "/")
 	r.transport = &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: registryTimeout}).DialContext,
-		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}, TLSHandshakeTimeout: registryTimeout,
+		TLSClientConfig: tlspolicy.New(), TLSHandshakeTimeout: registryTimeout,
 		ResponseHeaderTimeout: registryTimeout, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 8,
 	}
 	if settings.CA != "" {

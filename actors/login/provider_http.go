@@ -2,7 +2,6 @@ package login
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/redact"
 	"github.com/chronik-go/chronik/internal/textfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 const (
@@ -23,13 +23,13 @@ const (
 
 // newClient returns a client that keeps no connections: requests to a provider are rare.
 func newClient(ca string) (*http.Client, error) {
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
+	transport := tlspolicy.Transport()
 	if ca != "" {
 		trusted, err := pemfile.SystemPoolWith(ca)
 		if err != nil {
 			return nil, err
 		}
-		transport.TLSClientConfig = &tls.Config{RootCAs: trusted}
+		transport.TLSClientConfig.RootCAs = trusted
 	}
 	return &http.Client{Transport: transport, Timeout: fetchTimeout, CheckRedirect: checkRedirect}, nil
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 // fuzzPair returns a certificate and its key as PEM.
@@ -85,6 +87,18 @@ func FuzzSavedOnWindows(f *testing.F) {
 			if got[i].label != want[i].label || !bytes.Equal(got[i].der, want[i].der) {
 				t.Errorf("block %d differs", i+1)
 			}
+		}
+	})
+}
+
+func FuzzRevocationLists(f *testing.F) {
+	list := authority.New(f, "Root").Revoke()
+	block, _ := pem.Decode(list)
+	f.Add(list)
+	f.Add(block.Bytes)
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if lists, err := (File{Text: text}).RevocationLists(); err == nil && len(lists) == 0 {
+			t.Error("a file without a list is accepted")
 		}
 	})
 }

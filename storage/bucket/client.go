@@ -13,6 +13,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 const (
@@ -93,7 +94,7 @@ func encryptionOf(options Options) (encrypt.ServerSide, error) {
 }
 
 func tlsConfigOf(file string) (*tls.Config, error) {
-	trust := &tls.Config{MinVersion: tls.VersionTLS12}
+	trust := tlspolicy.New()
 	if file == "" {
 		return trust, nil
 	}

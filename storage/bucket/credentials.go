@@ -14,6 +14,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // roleTime bounds one request for the keys of a role.
@@ -29,7 +30,7 @@ func credentialsOf(options Options) (*credentials.Credentials, error) {
 	}
 	chain := &providerChain{}
 	if options.Role { // only when asked: elsewhere than at Amazon, nobody knows who answers at that address
-		chain.role = &credentials.IAM{Client: &http.Client{Timeout: roleTime}}
+		chain.role = &credentials.IAM{Client: &http.Client{Transport: tlspolicy.Transport(), Timeout: roleTime}}
 	}
 	return credentials.New(chain), nil
 }

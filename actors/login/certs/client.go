@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/internal/keystore"
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // ErrUntrustedServer is wrapped by the error of a connection to a server that Client does not trust.
@@ -31,12 +32,10 @@ type TrustFile struct{ Path, Password string }
 // accepts its CA.
 func Client(files Files, host string, moreCAs ...TrustFile) *tls.Config {
 	c := client{files, host, append([]TrustFile{{files.CA, files.CAPassword}}, moreCAs...)}
-	return &tls.Config{
-		MinVersion: tls.VersionTLS12, ServerName: host,
-		InsecureSkipVerify:   true, // verify does it, with more ways to be trusted
-		VerifyConnection:     c.verify,
-		GetClientCertificate: c.clientCertificate,
-	}
+	config := tlspolicy.New()
+	config.InsecureSkipVerify = true // verify does it, with more ways to be trusted
+	config.ServerName, config.VerifyConnection, config.GetClientCertificate = host, c.verify, c.clientCertificate
+	return config
 }
 
 type client struct {

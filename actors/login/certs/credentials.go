@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // credentials are the parsed and checked files of a listener. They are immutable.
@@ -31,14 +32,12 @@ func load(set fileSet, options *Options, now time.Time) (*credentials, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &credentials{files: set, loaded: now, config: &tls.Config{
-		MinVersion: tls.VersionTLS12, ClientAuth: set.auth,
-		// A resumed session skips the check of the client's certificate, though the authorities may have changed.
-		SessionTicketsDisabled: set.auth != tls.NoClientCert,
-		// Small initial records only help browsers to render sooner, and each costs as much as a large
-		// record.
-		DynamicRecordSizingDisabled: true,
-	}}
+	c := &credentials{files: set, loaded: now, config: tlspolicy.New()}
+	// A resumed session skips the check of the client's certificate, though the authorities may have changed.
+	c.config.ClientAuth, c.config.SessionTicketsDisabled = set.auth, set.auth != tls.NoClientCert
+	// Small initial records only help browsers to render sooner, and each costs as much as a large record.
+	c.config.DynamicRecordSizingDisabled = true
+	c.config.MinVersion = max(c.config.MinVersion, options.MinVersion)
 	if c.all, err = decoded.cert.Certificates(); err != nil {
 		return nil, err
 	}

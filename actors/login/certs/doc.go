@@ -28,6 +28,13 @@
 // MonitorCAs reports the expiry of a CA file that belongs to no listener. Client configures a program that
 // has the server's own files, and so can trust its certificate without a CA.
 //
+// # Revocation
+//
+// Files.CRL is reloaded like the other files, but by itself. Each of its lists has to be signed by a known
+// CA. A handshake fails if a certificate of the other side's chain is listed, and a new list closes the open
+// connections that it concerns. A file that is missing or unusable fails Open, and later keeps the earlier
+// lists in use.
+//
 // # Principals
 //
 // A PrincipalMapper maps the subject of a client certificate to a principal, with the syntax of Kafka's

@@ -16,6 +16,7 @@ type Files struct {
 	Cert    string // the certificate and its intermediates, in any order
 	Key     string // the private key; empty: it is in Cert
 	CA      string // the CAs of client certificates; may be empty if Clients is "none"
+	CRL     string // the revocation lists of those CAs; may be empty
 	Clients string // "none", "requested" or "required", as in Kafka's ssl.client.auth; empty: "none"
 
 	Password    string // of a key store in Cert or Key, or of an encrypted key

@@ -2,13 +2,18 @@ package certs
 
 import (
 	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+	"weak"
 
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 const (
@@ -37,6 +42,10 @@ type Options struct {
 	Hosts []string
 	// KeepHosts are names that a renewal must not lose. The certificate in use need not have any of them.
 	KeepHosts []string
+	// MinVersion raises the lowest TLS version, which is 1.2, or 1.3 with Peer.
+	MinVersion uint16
+	// Disconnect reports whether to close the open connections of revoked certificates. Nil means always.
+	Disconnect func() bool
 	// Strict reports as problems, and not as warnings, the defects that only unusual clients or peers accept.
 	// It is for a check before a start: a running node has to stay healthy with files that work.
 	Strict bool
@@ -51,12 +60,17 @@ type Reloader struct {
 	options Options
 	server  *tls.Config
 	current atomic.Pointer[credentials] // for new connections
-	opened  time.Time                   // the monotonic origin of next; the wall clock may be set back
-	next    atomic.Int64                // when to poll again
+	revoked atomic.Pointer[revocations] // nil without Files.CRL
+	open    connections
+	opened  time.Time    // the monotonic origin of next; the wall clock may be set back
+	next    atomic.Int64 // when to poll again
 
 	polling   sync.Mutex   // held during a poll; only taken with TryLock
 	candidate *credentials // the changed files, kept so that refused ones are not checked every second
 	refused   string       // why the changed files are not in use
+
+	refusedLists error        // why the CRL file is not in use
+	enforced     *revocations // the lists for which open connections were last closed
 }
 
 // Open reads and checks the files. The error names the file and what is wrong with it. Defects that need not
@@ -74,8 +88,15 @@ func Open(files Files, options Options) (*Reloader, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.server = &tls.Config{MinVersion: first.config.MinVersion, GetConfigForClient: k.forClient}
+	k.server = tlspolicy.New()
+	k.server.MinVersion, k.server.GetConfigForClient = first.config.MinVersion, k.forClient
 	k.current.Store(first)
+	if files.CRL != "" {
+		if err := k.refreshRevocations(0); err != nil {
+			return nil, fmt.Errorf("crl: %w", err)
+		}
+		k.open.chains, k.enforced = map[weak.Pointer[connection]][][]*x509.Certificate{}, k.revoked.Load()
+	}
 	k.report()
 	k.start(k.poll)
 	return k, nil
@@ -87,8 +108,11 @@ func Open(files Files, options Options) (*Reloader, error) {
 func (k *Reloader) Server() *tls.Config { return k.server }
 
 // forClient is called in each handshake.
-func (k *Reloader) forClient(*tls.ClientHelloInfo) (*tls.Config, error) {
+func (k *Reloader) forClient(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	k.poll()
+	if k.files.CRL != "" {
+		return k.guard(k.current.Load().config, hello.Conn), nil
+	}
 	return k.current.Load().config, nil
 }
 
@@ -106,6 +130,10 @@ func (k *Reloader) poll() {
 	k.next.Store(int64(now + minPollInterval))
 	k.reloadIfOutdated()
 	k.refresh(now)
+	if k.files.CRL != "" {
+		k.refusedLists = k.refreshRevocations(now)
+		k.disconnectRevoked()
+	}
 	k.report()
 }
 
@@ -174,5 +202,11 @@ func (k *Reloader) report() {
 	current := k.current.Load()
 	status := current.status(&k.options, k.opened, time.Now())
 	status.Refused = k.refused
+	if k.refusedLists != nil {
+		status.Refused = strings.TrimPrefix(k.refused+"; "+k.refusedLists.Error(), "; ")
+	}
+	if lists := k.revoked.Load(); lists != nil {
+		lists.describe(&status, current, &k.options, time.Now())
+	}
 	k.publish(status)
 }

@@ -25,19 +25,23 @@ type CAFile struct {
 
 // Listener describes a Kafka listener of a completed configuration.
 func Listener(l *config.Listener) Endpoint {
-	return Endpoint{filesOf(l.TLS), certs.Options{Listener: l.Name, Hosts: appendHost(nil, l.Advertise)}}
+	return Endpoint{filesOf(l.TLS), certs.Options{
+		Listener: l.Name, Hosts: appendHost(nil, l.Advertise), MinVersion: versions[l.TLS.MinVersion],
+	}}
 }
+
+var versions = map[string]uint16{config.TLS12: tls.VersionTLS12, config.TLS13: tls.VersionTLS13}
 
 func filesOf(t config.ListenerTLS) certs.Files {
 	return certs.Files{
-		Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients,
+		Cert: t.Cert, Key: t.Key, CA: t.CA, CRL: t.CRL, Clients: t.Clients,
 		Password: t.Password, KeyPassword: t.KeyPassword, CAPassword: t.CAPassword,
 	}
 }
 
 func httpFilesOf(t config.AdminTLS) certs.Files {
 	return certs.Files{
-		Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients,
+		Cert: t.Cert, Key: t.Key, CA: t.CA, CRL: t.CRL, Clients: t.Clients,
 		Password: t.Password, KeyPassword: t.KeyPassword, CAPassword: t.CAPassword,
 	}
 }
@@ -57,7 +61,9 @@ func (e Endpoint) Client(c *config.Config, host string, moreCAs ...string) *tls.
 func Admin(c *config.Config) Endpoint {
 	return Endpoint{
 		httpFilesOf(c.Admin.TLS),
-		certs.Options{Listener: "admin", OwnClient: true, KeepHosts: adminHosts(c)},
+		certs.Options{
+			Listener: "admin", OwnClient: true, KeepHosts: adminHosts(c), MinVersion: versions[c.Admin.TLS.MinVersion],
+		},
 	}
 }
 
@@ -73,7 +79,10 @@ func adminHosts(c *config.Config) (hosts []string) {
 func Registry(c *config.Config) Endpoint {
 	return Endpoint{
 		httpFilesOf(config.AdminTLS(c.Registry.TLS)),
-		certs.Options{Listener: "registry", KeepHosts: hostsOf(c, c.Registry.Bind)},
+		certs.Options{
+			Listener: "registry", KeepHosts: hostsOf(c, c.Registry.Bind),
+			MinVersion: versions[c.Registry.TLS.MinVersion],
+		},
 	}
 }
 
@@ -105,7 +114,7 @@ func Peers(c *config.Config) Endpoint {
 	}
 	return Endpoint{
 		certs.Files{
-			Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: config.CertificatesRequired,
+			Cert: t.Cert, Key: t.Key, CA: t.CA, CRL: t.CRL, Clients: config.CertificatesRequired,
 			Password: t.Password, KeyPassword: t.KeyPassword, CAPassword: t.CAPassword,
 		},
 		certs.Options{Listener: "peers", Peer: true, Hosts: hosts, HasPeers: len(c.Peers) > 1 || c.Join != ""},

@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"crypto/tls"
 	"crypto/x509"
 	"maps"
 	"net/http"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 const (
@@ -40,7 +40,7 @@ func newExporter(to Collector) *exporter {
 		headers: http.Header{"User-Agent": {"Chronik-OTLP-Exporter-Go/" + to.Version}},
 		client: &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
 			Proxy: http.ProxyFromEnvironment, MaxIdleConns: 1, IdleConnTimeout: maxBackoff,
-			TLSClientConfig: &tls.Config{RootCAs: to.Roots}, ForceAttemptHTTP2: true,
+			TLSClientConfig: tlspolicy.Trusting(to.Roots), ForceAttemptHTTP2: true,
 		}},
 	}
 	maps.Copy(e.headers, to.Headers)

@@ -2,7 +2,6 @@ package kubernetes
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -14,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // Limits of a request to the Kubernetes API.
@@ -75,7 +76,7 @@ func (p Pod) send(ctx context.Context, path string) (*http.Response, error) {
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
 	client := http.Client{
 		Timeout:       apiTimeout,
-		Transport:     &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true},
+		Transport:     &http.Transport{TLSClientConfig: tlspolicy.Trusting(roots), DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return client.Do(request)

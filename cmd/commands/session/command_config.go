@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // ReadProperties reads a properties file of Kafka's clients or brokers.
@@ -82,7 +83,8 @@ func (t *target) token(ctx context.Context) (string, error) {
 	defer cancel()
 	// A redirect could take the client secret to another host.
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{CheckRedirect: stay})
+	client := &http.Client{Transport: tlspolicy.Transport(), CheckRedirect: stay}
+	ctx = context.WithValue(ctx, oauth2.HTTPClient, client)
 	token, err := t.file.OAuth.Token(ctx)
 	if refused, is := errors.AsType[*oauth2.RetrieveError](err); is { // The body may repeat the secret.
 		return "", fmt.Errorf("the OAuth provider gives no token: %s %s", refused.Response.Status,

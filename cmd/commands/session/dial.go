@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -63,7 +64,7 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 	if !t.encrypts() {
 		return nil, nil
 	}
-	settings := &tls.Config{MinVersion: tls.VersionTLS12}
+	settings := tlspolicy.New()
 	if t.file.TLS != nil {
 		if settings = t.file.TLS.Clone(); settings.InsecureSkipVerify {
 			properties.AcceptAnyHost(settings) // The check has to see the CAs of --ca.

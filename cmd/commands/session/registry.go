@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // RegistryGroup is the name of the group of RegistryFlags.
@@ -71,7 +72,7 @@ func (s *Session) ExternalRegistry() (*sr.Client, error) {
 	if _, err := s.where(); err != nil {
 		return nil, err
 	}
-	r, encryption := s.registryTarget(), &tls.Config{MinVersion: tls.VersionTLS12}
+	r, encryption := s.registryTarget(), tlspolicy.New()
 	if err := r.load(encryption); err != nil || r.RegistryURL == "" {
 		return nil, err
 	}
@@ -190,7 +191,7 @@ func (r *RegistryFlags) checkInProfile() error {
 	if at, err := serde.ParseURL(r.RegistryURL); err == nil && at.User != nil {
 		return ops.Misuse("a URL with a login is not saved; give --registry-user and --registry-password-file")
 	}
-	return (&registryTarget{RegistryFlags: *r}).load(new(tls.Config))
+	return (&registryTarget{RegistryFlags: *r}).load(tlspolicy.New())
 }
 
 // registryLogin returns the credentials for an external registry, if any. It prompts for a missing password.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/link/secret"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/tests/harness/authority"
@@ -137,4 +139,35 @@ func TestARefusedCertificateDoesNotLeadToPlaintext(t *testing.T) {
 			t.Errorf("got %q", last)
 		}
 	})
+}
+
+// A node of 0.5.0 that has a secret hangs up on a TLS handshake without an answer.
+func TestAPeerThatHangsUpOnTLSIsDialledWithoutIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, ca := inMemory(t), authority.New(t, "Example")
+		a := w.newAtStage(1, stage{true, true, oldWord}, ca, io.Discard)
+		b := w.newAtStage(2, stage{secret: oldWord}, ca, io.Discard)
+		old := &cable{world: w, listener: hangingUpOnTLS{w.newListener()}, to: b.address}
+		go old.accept()
+		t.Cleanup(old.cut)
+		a.dial(2, old.address())
+		until[link.Up](t, a.events)
+		checkAllConnections(t, a, b)
+	})
+}
+
+type hangingUpOnTLS struct{ net.Listener }
+
+func (l hangingUpOnTLS) Accept() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		first := make([]byte, 1)
+		if _, err := conn.Read(first); err == nil && first[0] != secret.TLSHandshake {
+			return secret.Rewind(conn, first), nil
+		}
+		_ = conn.Close()
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"math/big"
 	"net"
 	"os"
 	"path/filepath"
@@ -93,6 +94,19 @@ func (a *Authority) PEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})
 }
 
+// Revoke returns a revocation list in PEM with the first certificate of each PEM text. It is due in a day.
+func (a *Authority) Revoke(certificates ...[]byte) []byte {
+	a.t.Helper()
+	now := time.Now()
+	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: now, NextUpdate: now.Add(24 * time.Hour)}
+	for _, text := range certificates {
+		list.RevokedCertificateEntries = append(list.RevokedCertificateEntries,
+			x509.RevocationListEntry{SerialNumber: certificatesIn(a.t, text)[0].SerialNumber, RevocationTime: now})
+	}
+	der := encoded(a.t)(x509.CreateRevocationList(rand.Reader, list, a.cert, a.key))
+	return pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: der})
+}
+
 // Pool returns a certificate pool that trusts the CA.
 func (a *Authority) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
@@ -142,7 +156,7 @@ func template(wish Wish) *x509.Certificate {
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
 	}
 	if wish.Authority {
-		made.KeyUsage, made.ExtKeyUsage = x509.KeyUsageCertSign, nil
+		made.KeyUsage, made.ExtKeyUsage = x509.KeyUsageCertSign|x509.KeyUsageCRLSign, nil
 	}
 	if wish.Usages != nil {
 		made.ExtKeyUsage = wish.Usages

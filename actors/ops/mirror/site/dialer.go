@@ -20,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // clientID names the mirrors in the quotas and logs of a source.
@@ -87,7 +88,7 @@ func (c *credential) encrypt(ctx context.Context, socket net.Conn, address strin
 }
 
 func (c *credential) tlsSettings(address string) (settings *tls.Config, err error) {
-	settings = &tls.Config{MinVersion: tls.VersionTLS12}
+	settings = tlspolicy.New()
 	settings.ServerName, _, _ = net.SplitHostPort(address) // admits has checked the address.
 	if c.CA != "" {
 		if settings.RootCAs, err = pemfile.Pool(c.CA); err != nil {

@@ -19,6 +19,11 @@ func (c *conversion) convertTLS(e endpoint, listener table) {
 		files["clients"] = clients
 		_, files["names"] = c.lookup(e, "ssl.principal.mapping.rules")
 	}
+	_, protocols := c.lookup(e, "ssl.enabled.protocols")
+	if protocols = strings.ToLower(protocols); protocols != "" && !strings.Contains(protocols, "tlsv1.2") &&
+		strings.Contains(protocols, "tlsv1.3") {
+		files["min_version"] = config.TLS13
+	}
 	for key, value := range files {
 		listener["tls."+key] = value
 	}

@@ -24,6 +24,7 @@ func TestStoresAndTheirPasswordsAreApplied(t *testing.T) {
 		{confluentTLS + credentials + secretsDir + "k.pem=", `tls = { cert = "/etc/kafka/secrets/k.pem", clients = "none" }`},
 		{confluentTLS + "KAFKA_SSL_KEYSTORE_TYPE=PEM|KAFKA_SSL_KEY_PASSWORD=hush", `["" "hush" ""]`},
 		{confluentTLS + credentials + credentialFiles + "KAFKA_SSL_KEYSTORE_TYPE=PEM", `["" "hush'2" ""]`},
+		{confluentTLS + credentials + credentialFiles + "KAFKA_SSL_ENABLED_PROTOCOLS=TLSv1.3", `min_version = "1.3"`},
 		{confluentTLS + credentials + "KAFKA_SSL_KEYSTORE_TYPE=PEM", `["" "" ""]`},
 		{confluentTLS + "KAFKA_CFG_NUM_PARTITIONS=3", `clients = "none"`},
 		{confluentTLS + credentials + credentialFiles + mutual + "KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:^CN=(.*)$/$1/", `names = "RULE:^CN=(.*)$/$1/"`},
@@ -33,7 +34,7 @@ func TestStoresAndTheirPasswordsAreApplied(t *testing.T) {
 		{"KAFKA_LISTENERS=SSL://a:1|KAFKA_SSL_KEYSTORE_LOCATION=" + apacheConfigDir + "a|" + apacheMountDir + "a=", `cert = "/mnt/shared/config/a"`},
 		{
 			voters + confluentTLS + credentials + credentialFiles + "KAFKA_ADVERTISED_LISTENERS=|KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:SSL",
-			"{/etc/kafka/secrets/k /etc/kafka/secrets/k /etc/kafka/secrets/t  hush1 hush'2 hush3}",
+			"{/etc/kafka/secrets/k /etc/kafka/secrets/k /etc/kafka/secrets/t  false  hush1 hush'2 hush3}",
 		},
 	} {
 		if got, err := outcome(t, test[0]); err != nil || !strings.Contains(got, test[1]) {

@@ -14,10 +14,11 @@ import (
 
 	"github.com/chronik-go/chronik/internal/keystore"
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 func (f *File) tlsConfig() (settings *tls.Config, err error) {
-	settings = new(tls.Config)
+	settings = tlspolicy.New()
 	if settings.MinVersion, settings.MaxVersion, err = f.tlsVersions(); err != nil {
 		return nil, err
 	}
