@@ -98,12 +98,22 @@ func TestNoPeerSecretIsGeneratedBesideAnotherChoice(t *testing.T) {
 		{offline, "--set=secrets.values.CHRONIK_PEER_SECRET=none"},
 		{offline, "--set=env[0].name=CHRONIK_PEER_TLS_CERT,env[0].value=/keys/tls.crt"},
 		{offline, "--set=env[0].name=CHRONIK_PEER_SECRET,env[0].valueFrom.secretKeyRef.name=a"},
+		{offline, settings("peer_secret_file = '/keys/peers'")},
+		{offline, "--set=env[0].name=CHRONIK_PEER_SECRET_FILE,env[0].value=/keys/peers"},
 		{offline, "--set=secrets.peer=a"},
 		append(existing(t, theirs), "--set=secrets.settings=a"),
 	} {
 		if got := fmt.Sprint(rendered(t, flags...)); strings.Contains(got, "orders-peers") {
 			t.Errorf("%q: got %s", flags, got)
 		}
+	}
+}
+
+// Without the secret, the first pod that restarts could not connect with the others.
+func TestThePeerSecretStaysWhileTLSIsTurnedOn(t *testing.T) {
+	both := settings("[peer_tls]\ncert = '/keys/tls.crt'\nallow_plaintext = true")
+	if _, refusal := render(t, offline, both); !strings.Contains(refusal, "set secrets.peer") {
+		t.Errorf("got %q", refusal)
 	}
 }
 

@@ -6,8 +6,10 @@ Kubernetes answers with one even before the namespace exists.
 {{- define "chronik.peerSecret.isGenerated" -}}
 {{- $settings := include "chronik.settings" . | fromJson -}}
 {{- $given := include "chronik.givenVariables" . | fromJson -}}
-{{- if not (or (.Values.secrets).peer $settings.peer_secret ($settings.peer_tls).cert
-  $given.CHRONIK_PEER_SECRET $given.CHRONIK_PEER_TLS_CERT) -}}
+{{- $requiresTLS := and (or ($settings.peer_tls).cert $given.CHRONIK_PEER_TLS_CERT)
+  (not (or ($settings.peer_tls).allow_plaintext $given.CHRONIK_PEER_TLS_ALLOW_PLAINTEXT)) -}}
+{{- if not (or (.Values.secrets).peer $settings.peer_secret $settings.peer_secret_file $requiresTLS
+  $given.CHRONIK_PEER_SECRET $given.CHRONIK_PEER_SECRET_FILE) -}}
   {{- if not (or (lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt")
     (lookup "v1" "ConfigMap" .Release.Namespace "")) -}}
     {{- fail (print "secrets.peer: the chart cannot keep a generated peer secret, because it is rendered without access to "
