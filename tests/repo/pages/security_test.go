@@ -38,11 +38,27 @@ func TestStartASecuredCluster(t *testing.T) {
 		t.Errorf("got %d restarts for new certificates", o.restarts)
 	}
 
+	o.checkRevocation()
+
 	o.run("node-1", "echo '# mine' >> /etc/chronik/chronik.toml")
 	o.prints("! sh cluster/deploy.sh", "has been edited")
 	o.run("node-1", "rm /etc/chronik/installed.toml")
 	o.prints("! sh cluster/deploy.sh", "has the data of a cluster")
 	o.run("node-1", "grep '# mine' /etc/chronik/chronik.toml")
+}
+
+// checkRevocation shuts out a node by its certificate, and lets it back in with a new key.
+func (o *operator) checkRevocation() {
+	o.run(laptop, "chronik-server cert revoke node-3.example --dir cluster/certs")
+	o.prints("! sh cluster/deploy.sh node-1 node-4", "node-4 is not in nodes.txt")
+	o.run(laptop, "sh cluster/deploy.sh node-1 node-2")
+	o.run("node-3", "systemctl restart chronik")
+	o.run(laptop, "until chronik-server cluster status --server node-1.example:9092 -F cluster/admin.properties 2>&1 | "+
+		"grep revoked; do sleep 0.1; done")
+	o.run(laptop, "rm cluster/certs/node-3.example.{pem,key} && chronik-server init node-{1,2,3}.example")
+	o.run(laptop, "chronik-server cert node --dir cluster/certs --also 127.0.0.1 node-3.example && sh cluster/deploy.sh")
+	o.asAdmin("cluster status --wait 60s")
+	o.run("node-3", "test -s /etc/chronik/node.key.~1~")
 }
 
 // awaitCertificates waits until each node serves the certificate in its file, which takes up to a second.

@@ -3,12 +3,14 @@
 # first failure, and can be repeated. It logs in as root, or as $DEPLOY_USER and then uses sudo.
 #
 #   sh deploy.sh            installs what has changed
+#   sh deploy.sh node-2 ... does so only on these nodes, as when another is down
 #   sh deploy.sh --finish   after init --from: closes the cluster to clients and nodes without credentials
 set -eu
 cd "$(dirname "$0")"
 
 deploy() {
   while read -r folder host _; do
+    case " ${only:-$folder} " in *" $folder "*) ;; *) continue ;; esac
     echo "$folder on $host"
     # The option -h sends the files that the links name.
     tar -chf - -C "$folder" . | ssh "${DEPLOY_USER:-root}@$host" 'set -e; cd "$(mktemp -d)"; trap "rm -r $PWD" EXIT
@@ -16,8 +18,15 @@ deploy() {
   done <nodes.txt
 }
 
+only=
 case $* in
 "") ;;
+node-*)
+  for folder; do
+    cut -d ' ' -f 1 nodes.txt | grep -qxF -- "$folder" || { echo "deploy.sh: $folder is not in nodes.txt" >&2 && exit 2; }
+  done
+  only=$*
+  ;;
 --finish | "--finish --disconnect")
   # Nothing is closed unless the administrator can log in, and every node has had its first restart.
   clients=$(chronik-server client list --of ANONYMOUS --command-config admin.properties)
@@ -27,6 +36,6 @@ case $* in
   deploy >/dev/null
   for folder in node-*/; do touch "${folder}finish"; done
   ;;
-*) echo "usage: sh deploy.sh [--finish [--disconnect]]" >&2 && exit 2 ;;
+*) echo "usage: sh deploy.sh [node-ID... | --finish [--disconnect]]" >&2 && exit 2 ;;
 esac
 deploy
