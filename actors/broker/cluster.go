@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"github.com/chronik-go/chronik/actors/broker/internal/changes"
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -112,13 +113,13 @@ func (r *resources) loadAddresses() error {
 	}
 	_, port, _ := net.SplitHostPort(own) // The data directory has checked the address.
 	settings.Bind.Raft = ":" + port
-	notes, err := settings.Complete()
+	if config.IsLoopback(own) { // The other nodes may know it as localhost or as 127.0.0.1.
+		settings.Advertise.Raft = own
+	}
+	err = r.options.completeConfig()
 	if err == nil && settings.Advertise.Raft != own {
 		err = fmt.Errorf("this node has joined a cluster with the Raft address %s: start it with --join again, "+
 			"or set bind.raft and the advertised addresses", own)
-	}
-	for _, note := range notes {
-		r.options.Log.Warn().Msg(note)
 	}
 	r.report.Static = staticConfigs(*settings)
 	return err

@@ -108,11 +108,13 @@
 //
 //	setting                  note
 //	DataDir                  each node has its own, and locks it
-//	Bind.Kafka               with port 0 the node picks a free one: see Running.Addr, Ready.Kafka;
+//	Bind.Kafka               127.0.0.1:9092, or all addresses if Peers, Join or Advertise names another host;
+//	                         with port 0 the node picks a free one: see Running.Addr, Ready.Kafka;
 //	                         config.Off opens no Kafka port
 //	Bind.Metrics             HTTP on 127.0.0.1:(10000 + node id), unless it is config.Off
 //	Peers, NodeID, Bind.Raft a cluster: the same list on all nodes; it sets the default replication factor
 //	Join                     in place of Peers: the Raft address of a node of a running cluster
+//	PeerSecret               a Raft port beyond loopback needs it, or PeerTLS
 //	Storage.WALFileBytes     by default four files of 1 MiB at first, which grow to 64 MiB with the load
 //	LogLevel, Memory         ignored: the host configures the logger and the garbage collector
 //

@@ -179,15 +179,23 @@ func (o *Options) configure() error {
 	if err := o.checkClients(); err != nil {
 		return err
 	}
-	o.defaultMemnetBinds()
+	o.defaultForMemnet()
+	if err := o.completeConfig(); err != nil {
+		return err
+	}
+	return o.check()
+}
+
+// completeConfig completes Config, and refuses one that lets somebody in unasked.
+func (o *Options) completeConfig() error {
 	notes, err := o.Config.Complete()
 	for _, note := range notes {
 		o.Log.Warn().Msg(note)
 	}
-	if err != nil {
-		return err
+	if exposures := o.Config.Exposures(); err == nil && len(exposures) > 0 {
+		return &config.Error{Problems: exposures}
 	}
-	return o.check()
+	return err
 }
 
 // check validates the options other than Config.
@@ -208,13 +216,17 @@ func (o *Options) bridgeSlog() {
 	}
 }
 
-// defaultMemnetBinds makes a node on an in-memory network bind the addresses of its own [[peers]] entry. The
+// defaultForMemnet makes a node on an in-memory network bind the addresses of its own [[peers]] entry. The
 // usual wildcard address would collide, because all nodes of such a network share one address space.
-func (o *Options) defaultMemnetBinds() {
+// Such a node needs no peer secret, since nothing outside the process reaches it.
+func (o *Options) defaultForMemnet() {
 	switch o.Network.(type) {
 	case *memnet.Network, *memnet.Host:
 	default:
 		return
+	}
+	if !o.Config.HasPeerChoice() {
+		o.Config.PeerSecret = config.NoPeerSecret
 	}
 	for _, peer := range o.Config.Peers {
 		if peer.ID == o.Config.NodeID {

@@ -225,10 +225,18 @@ func (s *security) monitorCAFiles() {
 // console. Without an issuer, oauth stays nil.
 func (s *security) openOAuth() error {
 	settings, cluster := &s.options.Config, s.view.policy
+	names := &tokenNames{own: settings, view: s.view, listenerUsers: &s.listenerUsers}
 	var issuers []login.OAuthOptions
 	for _, o := range settings.TokenIssuers() {
 		options := s.issuerOptions(o)
-		options.Current = func() login.OAuthOptions { return s.issuerOptions(cluster.State().Issuer(o.Issuer)) }
+		options.Current = func() login.OAuthOptions {
+			state := cluster.State()
+			issuer := state.Issuer(o.Issuer)
+			current := s.issuerOptions(issuer)
+			current.SSO.Unrestricted = state.Config.SignsOnEverybody(issuer)
+			names.guard(&current)
+			return current
+		}
 		issuers = append(issuers, options)
 	}
 	if len(issuers) == 0 {

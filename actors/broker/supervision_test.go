@@ -201,6 +201,7 @@ func TestNodeThatPeersCannotReachAnyMoreStops(t *testing.T) {
 		running := embedded(t, memoryDisk(), network.Network, "node", func(o *Options) {
 			o.Network, o.Trace = network, s.trace
 			o.Config.Bind.Raft, o.Config.Advertise.Raft = network.address, network.address
+			o.Config.PeerSecret = config.NoPeerSecret
 			o.Config.Peers = []config.Peer{{ID: o.Config.NodeID, Kafka: "node:9092", Raft: network.address}}
 		})
 		for range 2 {

@@ -16,6 +16,15 @@ func (c *Config) NeedsPasswords() bool {
 	})
 }
 
+// TakesClientCertificates reports whether some listener asks its clients for certificates.
+func (c *Config) TakesClientCertificates() bool {
+	modes := []string{c.Admin.TLS.Clients, c.Registry.TLS.Clients}
+	for _, one := range c.Listeners {
+		modes = append(modes, one.TLS.Clients)
+	}
+	return slices.Contains(modes, CertificatesWelcome) || slices.Contains(modes, CertificatesRequired)
+}
+
 // UnusableSuperUsers returns a reason for each entry of super_users that cannot match as it was meant to.
 func (a *Access) UnusableSuperUsers() (reasons []string) {
 	for _, principal := range a.Principals() {

@@ -79,11 +79,9 @@ func (l *Limits) completeBurst(memoryConfigured bool) {
 	l.ProduceBurst = cmp.Or(l.ProduceBurst, defaultProduceBurst)
 }
 
-// peerAuthWarnings returns a warning if the peer listener accepts unauthenticated peers.
+// peerAuthWarnings returns a warning if the peer listener is set to accept unauthenticated peers.
 func (c *Config) peerAuthWarnings() []string {
-	host, _, _ := net.SplitHostPort(c.Bind.Raft)
-	address, _ := netip.ParseAddr(host)
-	if c.Bind.Raft == "" || address.IsLoopback() || c.PeerTLS.IsRequired() {
+	if c.Bind.Raft == "" || IsLoopback(c.Bind.Raft) || !c.HasPeerChoice() || c.PeerTLS.IsRequired() {
 		return nil
 	}
 	switch known, _ := secret.Parse(c.PeerSecret); { // it was checked
@@ -112,10 +110,11 @@ func (c *Config) leaveCluster() (notes []string) {
 
 func (c *Config) completeBind(found *problems) {
 	if c.Bind.Kafka != Off {
-		kafka, err := hostPort(c.Bind.Kafka, "0.0.0.0", portOf(c.own().Kafka, defaultKafkaPort))
+		kafka, err := c.kafkaBind()
 		if err != nil {
 			found.add("", "bind.kafka", err.Error())
 		}
+		c.localByDefault = c.localByDefault || hostOf(c.Bind.Kafka) == "" && IsLoopback(kafka)
 		c.Bind.Kafka = kafka
 	}
 	if c.Bind.Metrics == Off {
@@ -126,7 +125,7 @@ func (c *Config) completeBind(found *problems) {
 		found.add("", "bind.metrics", fmt.Sprintf("node id %d leaves no default port; set one", c.NodeID))
 		return
 	}
-	metrics, err := hostPort(c.Bind.Metrics, "127.0.0.1", strconv.FormatInt(port, 10))
+	metrics, err := hostPort(c.Bind.Metrics, loopbackHost, strconv.FormatInt(port, 10))
 	if err != nil {
 		found.add("", "bind.metrics", err.Error())
 	}
@@ -172,13 +171,14 @@ func (c *Config) completeAdvertise(found *problems) (notes []string) {
 }
 
 // completeRaft finds the addresses of the listener for other nodes. A node without peers, join and a
-// configured address has no such listener, since no other node could know it.
+// configured address has no such listener, since no other node could know it. If all nodes are reached on
+// loopback, the default is to listen only there.
 func (c *Config) completeRaft(found *problems) {
 	first := c.Bind.Kafka
 	if first == Off && len(c.Listeners) > 0 {
 		first = c.Listeners[0].Bind
 	} else if first == Off {
-		first = "0.0.0.0:0"
+		first = allAddresses + ":0"
 	}
 	bindHost, _, err := net.SplitHostPort(first)
 	if err != nil {
@@ -194,6 +194,7 @@ func (c *Config) completeRaft(found *problems) {
 		found.add("", "bind.raft", err.Error())
 		return
 	}
+	hasHost := hostOf(c.Bind.Raft) != ""
 	c.Bind.Raft = bound
 	c.Advertise.Raft = cmp.Or(c.Advertise.Raft, own)
 	bindHost, bindPort, _ := net.SplitHostPort(bound) // hostPort just made it
@@ -212,6 +213,9 @@ func (c *Config) completeRaft(found *problems) {
 		found.add("", "bind.raft", "port 0 picks any free port, which the other nodes cannot know")
 	}
 	c.Advertise.Raft = advertised
+	if !hasHost && hostOf(bound) != hostOf(advertised) && !namesOtherHost(c.raftAddresses()...) {
+		c.Bind.Raft = net.JoinHostPort(loopbackFor(advertised), bindPort)
+	}
 }
 
 func wildcard(host string) bool {

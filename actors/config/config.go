@@ -22,7 +22,7 @@ type Config struct {
 
 	Bind       Bind      `toml:"bind"`
 	Advertise  Advertise `toml:"advertise"`
-	PeerSecret string    `toml:"peer_secret" scope:"node" is:"secret" help:"shared secret with which nodes authenticate each other on connections without TLS; during a rotation, the old and the new secret separated by a space, where the word none stands for nodes without a secret"`
+	PeerSecret string    `toml:"peer_secret" scope:"node" is:"secret" help:"shared secret with which nodes authenticate each other on connections without TLS; a Raft port beyond loopback needs it or [peer_tls]; during a rotation, the old and the new secret separated by a space, where the word none stands for nodes without a secret"`
 
 	Listeners    []Listener   `toml:"listeners"`
 	Peers        []Peer       `toml:"peers"`
@@ -51,6 +51,8 @@ type Config struct {
 	named               []string // see Names
 	loaded              bool
 	defaultListener     bool
+	defaultHost         string // see defaultHostVariable
+	localByDefault      bool
 	dataDirWritten      string
 	secretFiles         []secretFile // only during Load
 	replicationDefaults replicationDefaults
@@ -63,10 +65,10 @@ func (c *Config) DataDirAsWritten() string { return c.dataDirWritten }
 
 // Bind is the table [bind]: the addresses that the node listens on. Port 0 picks a free port.
 type Bind struct {
-	Kafka   string `toml:"kafka" scope:"node" default:"all addresses, port of the own [[peers]] entry or 9092" env:"CHRONIK_BIND,CHRONIK_BIND_ADDR" flag:"--bind" help:"address of the plaintext Kafka listener: HOST, HOST:PORT or :PORT; off disables it, which is the default if there are [[listeners]]"`
+	Kafka   string `toml:"kafka" scope:"node" default:"127.0.0.1, or all addresses if an advertised address, [[peers]] or join names another host; port of the own [[peers]] entry or 9092" env:"CHRONIK_BIND,CHRONIK_BIND_ADDR" flag:"--bind" help:"address of the plaintext Kafka listener: HOST, HOST:PORT or :PORT; off disables it, which is the default if there are [[listeners]]"`
 	Metrics string `toml:"metrics" scope:"node" default:"127.0.0.1:(10000 + node id)" help:"address of the HTTP listener for metrics, health and administration; off disables it"`
 	WAL     string `toml:"wal" scope:"node" help:"ignored, and accepted for compatibility: the WAL has no port"`
-	Raft    string `toml:"raft" scope:"node" default:"host of bind.kafka, port of the own [[peers]] entry or 5001; 5000 + node id if join is on loopback" help:"address of the listener for Raft and other traffic between nodes; a node without [[peers]] or join opens it only if this is set"`
+	Raft    string `toml:"raft" scope:"node" default:"host of bind.kafka, or loopback if all nodes are there; port of the own [[peers]] entry or 5001, 5000 + node id if join is on loopback" help:"address of the listener for Raft and other traffic between nodes; a node without [[peers]] or join opens it only if this is set"`
 }
 
 // Advertise is the table [advertise]: the addresses at which clients and peers are told to reach the node.

@@ -82,12 +82,7 @@ func (c *Config) applyLoginVariables(environ []string) {
 }
 
 // joinsRemotely reports whether a join address is not a loopback address.
-func (c *Config) joinsRemotely() bool {
-	return slices.ContainsFunc(c.JoinAddresses(), func(address string) bool {
-		host, _, _ := net.SplitHostPort(address) // completeJoin reports a malformed address.
-		return !strings.EqualFold(host, "localhost") && !net.ParseIP(host).IsLoopback()
-	})
-}
+func (c *Config) joinsRemotely() bool { return namesOtherHost(c.JoinAddresses()...) }
 
 // raftPort returns the default port of the Raft listener.
 func (c *Config) raftPort() string {

@@ -9,12 +9,12 @@ import (
 func TestAddressesOfAJoiningNode(t *testing.T) {
 	machine, _ := os.Hostname()
 	for text, want := range map[string]string{ // join, bind.raft, advertise.raft and advertise.kafka
-		`join = "localhost"`:                                  "localhost:5001 0.0.0.0:5004 localhost:5004 localhost:9092",
+		`join = "localhost"`:                                  "localhost:5001 127.0.0.1:5004 127.0.0.1:5004 127.0.0.1:9092",
 		`join = " a, [::1]:7 a:5001,"`:                        "a:5001,[::1]:7 0.0.0.0:5001 " + machine + ":5001 " + machine + ":9092",
 		"join = 'HTTP://a:7/'\nadvertise.kafka = 'd'":         "a:7 0.0.0.0:5001 d:5001 d:9092",
 		"join = 'a'\nadvertise.raft = 'd:7'":                  "a:5001 0.0.0.0:5001 d:7 d:9092",
 		"join = 'a'\nbind.kafka = 'd'":                        "a:5001 d:5001 d:5001 d:9092",
-		"join = 'a'\nenabled = false\nreplication_factor = 3": "   localhost:9092",
+		"join = 'a'\nenabled = false\nreplication_factor = 3": "   127.0.0.1:9092",
 	} {
 		c, _, err := Load(Source{Path: "file", Text: []byte("node_id = 4\n" + text)})
 		got := strings.Join([]string{c.Join, c.Bind.Raft, c.Advertise.Raft, c.Advertise.Kafka}, " ")

@@ -118,7 +118,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 	names, addresses := map[string]bool{}, map[string]string{}
 	if c.Bind.Kafka != Off {
 		names[DefaultListener] = true
-		if first, err := hostPort(c.Bind.Kafka, "0.0.0.0", portOf(c.own().Kafka, defaultKafkaPort)); err == nil {
+		if first, err := c.kafkaBind(); err == nil {
 			addresses[first] = "bind.kafka"
 		}
 	} else if given := c.Advertise.Kafka; given != "" && given != c.Listeners[0].Advertise {
@@ -157,7 +157,7 @@ func (l *Listener) completeAddresses(own string, wrong func(key, reason string))
 		wrong("bind", "is missing; give the HOST:PORT to listen on")
 		return nil
 	}
-	bound, err := hostPort(l.Bind, "0.0.0.0", "")
+	bound, err := hostPort(l.Bind, allAddresses, "")
 	if err != nil || strings.HasSuffix(bound, ":") {
 		wrong("bind", fmt.Sprintf("%q is not HOST:PORT", l.Bind))
 		return nil

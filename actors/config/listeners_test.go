@@ -33,7 +33,7 @@ func TestListeners(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []Listener{
-		{Name: "kafka", Bind: "0.0.0.0:9092", Advertise: "localhost:9092"},
+		{Name: "kafka", Bind: "127.0.0.1:9092", Advertise: "127.0.0.1:9092"},
 		{
 			Name: "outside", Bind: "0.0.0.0:9094", Advertise: "kafka.example:9094",
 			TLS:  ListenerTLS{Cert: "/home/ann/server.pem", Key: "/etc/server.key", Clients: "required", CA: "ca.pem"},
@@ -91,7 +91,7 @@ func TestListenersThatCannotBe(t *testing.T) {
 		entry("tls = {cert=\"a\", key=\"b\", clients=\"all\"}"):       `"all" is not one of none, requested, required`,
 		entry("tls = {cert=\"a\", key=\"b\", clients=\"requested\"}"): "tls.ca: a: is missing",
 		entry("tls = {cert=\"a\", ca=\"b\"}"):                         "clients need none here: set clients",
-		"[bind]\nkafka = \":9094\"\n" + entry(""):                     ":9094 is the address of bind.kafka too",
+		"[bind]\nkafka = \"0.0.0.0:9094\"\n" + entry(""):              ":9094 is the address of bind.kafka too",
 		"access.first_user = '\"admin:secret\"'":                      "leave out the quotes",
 		entry("advertise = \"0.0.0.0\""):                              "clients need one they can connect to",
 	} {

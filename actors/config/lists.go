@@ -83,6 +83,9 @@ func (f *tomlFile) noList(node *unstable.Node, name string) {
 func (f *tomlFile) entryValue(entry reflect.Value, node *unstable.Node, name, rest string) {
 	key, value := name+"."+rest, node.Value()
 	field, found := fieldOf(entry, rest)
+	if name == issuersKey { // SharesNames tells an empty value from none.
+		f.config.named = append(f.config.named, entryKey(name, f.entries(name).Len()-1)+"."+rest)
+	}
 	switch {
 	case f.secret(node, name, rest):
 	case !found:

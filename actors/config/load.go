@@ -83,6 +83,8 @@ func Load(source Source) (Config, []string, error) {
 	c.noteNamed(source.origins)
 	c.findNodeID(&source, &found)
 	c.applyLoginVariables(source.Environ)
+	c.applyDefaultHost(source.Environ, &found)
+	c.applyEmptyPrefixes(source.Environ)
 	c.applyAdvertiseVariables(&source, &found)
 	c.Limits.completeBurst(source.origins["limits.connection_memory"] != "")
 	more, err := c.Complete()
@@ -120,7 +122,7 @@ func applyEnviron(c *Config, source *Source, found *problems) []string {
 			values[name] = value
 		}
 	}
-	known := append([]string{pathVariable, peersVariable}, cliVariables...)
+	known := append([]string{pathVariable, peersVariable, defaultHostVariable}, cliVariables...)
 	for _, s := range settings {
 		known = append(known, s.Env...)
 		if name := s.Env[0]; s.isSecret {

@@ -24,13 +24,13 @@ func TestNothingGivenIsAWorkingNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.Bind.Kafka != "0.0.0.0:9092" || c.Advertise.Kafka != "localhost:9092" || c.Bind.Metrics != "127.0.0.1:10001" {
+	if c.Bind.Kafka != "127.0.0.1:9092" || c.Advertise.Kafka != "127.0.0.1:9092" || c.Bind.Metrics != "127.0.0.1:10001" {
 		t.Errorf("addresses: %q %q %q", c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics)
 	}
 	if c.DataDir != "./data" || c.NodeID != 1 || !c.Topics.AutoCreate || c.Limits.ProduceTime != 10*time.Second {
 		t.Errorf("defaults: %+v", c)
 	}
-	if len(notes) != 1 || !strings.Contains(notes[0], "clients are told localhost") {
+	if len(notes) != 0 {
 		t.Errorf("notes: %q", notes)
 	}
 }
@@ -65,7 +65,7 @@ func TestEveryWayToWriteAFile(t *testing.T) {
 func TestAddresses(t *testing.T) {
 	for _, test := range []struct{ bind, advertise, port, wantBind, wantAdvertise string }{
 		{"127.0.0.1", "", "", "127.0.0.1:9092", "127.0.0.1:9092"},
-		{":19092", "", "", "0.0.0.0:19092", "localhost:19092"},
+		{":19092", "", "", "127.0.0.1:19092", "127.0.0.1:19092"},
 		{"0.0.0.0:0", "broker.example", "", "0.0.0.0:0", "broker.example:0"},
 		{"", "broker.example:7777", "", "0.0.0.0:9092", "broker.example:7777"},
 		{"", "broker.example:7777", "8888", "0.0.0.0:9092", "broker.example:8888"},

@@ -32,10 +32,10 @@ type OAuth struct {
 	AllowNoAudience bool   `toml:"allow_no_audience" scope:"cluster" default:"false" stricter:"false" help:"accept tokens that name no audience; tokens for other audiences are still refused"`
 	RequiredClaims  string `toml:"required_claims" scope:"cluster" stricter:"union" separator:"," help:"claims that every token must have, as NAME=VALUE separated by commas, such as hd=example.com"`
 	GroupsClaim     string `toml:"groups_claim" scope:"cluster" stricter:"none" help:"token claim with the groups of the user, such as groups or realm_access.roles; empty: tokens name no groups"`
-	UserPrefix      string `toml:"user_prefix" scope:"cluster" stricter:"none" help:"prefix for the user names of this issuer, to tell them from those of other issuers and from users with passwords"`
-	GroupPrefix     string `toml:"group_prefix" scope:"cluster" stricter:"none" help:"prefix for the group names of this issuer, to tell them from other groups"`
+	UserPrefix      string `toml:"user_prefix" scope:"cluster" stricter:"none" help:"prefix for the user names of this issuer; a token with the name of a user who has a password is refused, unless this is explicitly empty"`
+	GroupPrefix     string `toml:"group_prefix" scope:"cluster" stricter:"none" help:"prefix for the group names of this issuer; without one, a token with the group of a stored role is refused, unless this is explicitly empty"`
 
-	ClientID     string `toml:"client_id" scope:"node" help:"OAuth client id of the console at the provider; setting it enables single sign-on"`
+	ClientID     string `toml:"client_id" scope:"node" help:"OAuth client id of the console at the provider; it enables single sign-on, which needs access.acls or required_claims"`
 	ClientSecret string `toml:"client_secret" scope:"node" is:"secret" help:"OAuth client secret that belongs to client_id; empty for a public client"`
 	ClientScopes string `toml:"client_scopes" scope:"node" default:"openid,profile,email" help:"scopes that single sign-on requests, separated by commas"`
 	Name         string `toml:"name" scope:"node" default:"the host of the issuer" help:"name of the provider on the login page, and in the redirect URI /login/NAME/callback"`
@@ -128,11 +128,7 @@ func (c *Config) completeIssuers(found *problems) (notes []string) {
 	issuers := c.TokenIssuers()
 	for i, one := range issuers {
 		for _, earlier := range issuers[:i] {
-			notes = append(notes, compareIssuers(&earlier, &one, found)...)
-		}
-		if one.ClientID != "" && !c.Access.ACLs {
-			notes = append(notes, "without access.acls, everybody who can sign on at "+one.Issuer+
-				" may do everything in the console")
+			compareIssuers(&earlier, &one, found)
 		}
 	}
 	return notes
@@ -167,22 +163,14 @@ func checkRequiredClaims(list string) error {
 	return nil
 }
 
-// compareIssuers refuses two issuers that cannot be told apart, and notes the names that they share.
-func compareIssuers(a, b *OAuth, found *problems) (notes []string) {
+// compareIssuers refuses two issuers that cannot be told apart.
+func compareIssuers(a, b *OAuth, found *problems) {
 	switch {
 	case a.Issuer == b.Issuer:
 		found.add("", issuersKey+".issuer", fmt.Sprintf("%q is listed twice", a.Issuer))
 	case a.ClientID != "" && b.ClientID != "" && a.Name == b.Name:
 		found.add("", issuersKey+".name", fmt.Sprintf("%q is the name of two providers; set name", a.Name))
 	}
-	const shared = "issuers %s and %s have the same %[3]s_prefix: equal names in their tokens are the same %[3]s"
-	if a.UserPrefix == b.UserPrefix {
-		notes = append(notes, fmt.Sprintf(shared, a.Issuer, b.Issuer, "user"))
-	}
-	if a.GroupsClaim != "" && b.GroupsClaim != "" && a.GroupPrefix == b.GroupPrefix {
-		notes = append(notes, fmt.Sprintf(shared, a.Issuer, b.Issuer, "group"))
-	}
-	return notes
 }
 
 // completeConsoleURL writes admin.console_url as an origin, without a slash at its end.

@@ -56,8 +56,6 @@ func TestMistakesInIssuers(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"[oauth]\nissuer = 'i'":                         "[oauth] has no effect",
-		first + client:                                  "without access.acls",
-		first + audience + second + audience:            "same user_prefix",
 		first + "allow_no_audience = true\n" + listener: "without tls",
 	} {
 		if _, notes, err := loadText(text); err != nil || !strings.Contains(fmt.Sprint(notes), want) {

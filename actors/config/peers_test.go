@@ -27,16 +27,16 @@ raft = "localhost:5003"
 
 func TestTheNodesOfAClusterFindTheirAddressesAmongThePeers(t *testing.T) {
 	c, notes := load(t, "node_id = 2\n"+three, nil, nil)
-	if c.Bind.Kafka != "0.0.0.0:9093" || c.Advertise.Kafka != "localhost:9093" || c.Bind.Metrics != "127.0.0.1:10002" {
+	if c.Bind.Kafka != "127.0.0.1:9093" || c.Advertise.Kafka != "localhost:9093" || c.Bind.Metrics != "127.0.0.1:10002" {
 		t.Errorf("Kafka at %q as %q, HTTP at %q", c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics)
 	}
-	if c.Bind.Raft != "0.0.0.0:5002" || c.Advertise.Raft != "localhost:5002" {
+	if c.Bind.Raft != "127.0.0.1:5002" || c.Advertise.Raft != "localhost:5002" {
 		t.Errorf("Raft at %q as %q", c.Bind.Raft, c.Advertise.Raft)
 	}
 	if c.ReplicationFactor != 3 || c.MinInsyncReplicas != 2 {
 		t.Errorf("replication %d, %d in sync", c.ReplicationFactor, c.MinInsyncReplicas)
 	}
-	if len(notes) != 1 || !strings.Contains(notes[0], "set peer_secret") {
+	if len(notes) != 0 {
 		t.Errorf("notes: %q", notes)
 	}
 }
@@ -121,7 +121,7 @@ func TestWhereOtherNodesConnectTo(t *testing.T) {
 		{alone + "raft = 'alpha:6000'", "0.0.0.0:6000", "alpha:6000"},
 		{"bind.kafka = '127.0.0.1'\n" + alone + "raft = 'alpha'", "127.0.0.1:5001", "alpha:5001"},
 		{"bind.raft = '127.0.0.1:0'", "127.0.0.1:0", "127.0.0.1:0"},
-		{"bind.raft = ':7000'", "0.0.0.0:7000", "localhost:7000"},
+		{"bind.raft = ':7000'", "127.0.0.1:7000", "127.0.0.1:7000"},
 		{"bind.raft = '10.0.0.1'\nadvertise.raft = 'nat.example'\n" + alone + "raft = 'alpha:6000'", "10.0.0.1:6000", "nat.example:6000"},
 	} {
 		c, _ := load(t, test.text, nil, nil)
@@ -174,7 +174,7 @@ func TestEnabledFalseStartsANodeByItself(t *testing.T) {
 	if len(c.Peers) != 0 || c.Bind.Raft != "" || c.Advertise.Raft != "" || c.ReplicationFactor != 1 || c.MinInsyncReplicas != 1 {
 		t.Errorf("got %+v", c)
 	}
-	if c.Bind.Kafka != "0.0.0.0:9092" || !strings.Contains(strings.Join(notes, "\n"), "enabled = false leaves one node") {
+	if c.Bind.Kafka != "127.0.0.1:9092" || !strings.Contains(strings.Join(notes, "\n"), "enabled = false leaves one node") {
 		t.Errorf("Kafka at %q, notes %q", c.Bind.Kafka, notes)
 	}
 }

@@ -67,7 +67,7 @@ func (c *Config) completeRegistry(found *problems) {
 	case strings.Trim(word, "0123456789") == "":
 		r.Bind = ":" + word
 	}
-	host := "127.0.0.1"
+	host := loopbackHost
 	if listeners := c.KafkaListeners(); len(listeners) > 0 {
 		host, _, _ = net.SplitHostPort(listeners[0].Bind) // An invalid address is reported for its listener.
 	}

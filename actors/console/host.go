@@ -84,6 +84,18 @@ type Entry struct {
 	SSO       bool       // A provider has authenticated the person, so the seal does not count.
 	Groups    acl.Groups // from the provider's token
 	LogoutURL string     // ends the session at the provider; empty if there is no such address
+
+	validity login.Validity // of the provider's token; nil for a password
+}
+
+// IsRevoked reports whether a login has ended early: by a change of the password, or because a name in the
+// provider's token has become that of a stored user or role.
+func (h *Host) IsRevoked(e Entry) bool {
+	if e.validity == nil {
+		return h.Seal(e.Principal) != e.Seal
+	}
+	_, revoked := e.validity()
+	return revoked != nil
 }
 
 // Seal is a fingerprint of a user's SCRAM credentials. It changes with the password and does not reveal it.

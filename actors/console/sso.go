@@ -30,6 +30,7 @@ func (h *Host) SignOn(ctx context.Context, provider *login.SSO, response SSOResp
 	h.Env.Record(auditClient(who.Principal, response.From), audit.LoggedIn, ssoMechanism, protocol.None)
 	return Entry{
 		Principal: who.Principal, Groups: who.Groups, Until: who.Until, SSO: true, LogoutURL: who.LogoutURL,
+		validity: who.Validity,
 	}, nil
 }
 

@@ -54,6 +54,12 @@ func (l *ListenerUsers) Names() []string {
 	return slices.Compact(names)
 }
 
+// Has reports whether any listener has a user.
+func (l *ListenerUsers) Has(name string) bool {
+	_, found := l.credentials[listenerUser{AnyListener, users.Key{User: name, Mechanism: users.SHA256}}]
+	return found
+}
+
 // ListenersOf returns the names of the listeners that have a user, in order.
 func (l *ListenerUsers) ListenersOf(name string) []string {
 	var listeners []string

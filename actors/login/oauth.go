@@ -38,6 +38,10 @@ type OAuthOptions struct {
 	// UserPrefix and GroupPrefix are put before the names that the issuer's tokens contain.
 	UserPrefix, GroupPrefix string
 
+	// UserTaken and GroupTaken return an error if a name, with its prefix, belongs to somebody outside this
+	// issuer. Its token is then refused, or revoked. Any goroutine may call them. Nil allows all names.
+	UserTaken, GroupTaken func(name string) error
+
 	// Refresh is the interval of JWKS refreshes. A token with an unknown key triggers one earlier. The
 	// default is an hour.
 	Refresh time.Duration
@@ -46,8 +50,9 @@ type OAuthOptions struct {
 	SSO SSOOptions
 
 	// Current, if it is not nil, is called at each validation, from any goroutine. Its result replaces
-	// Audience, AllowNoAudience, Scope, RequiredClaims, ClockSkew, the names of claims, the prefixes and
-	// SSO.MaxSession. With an empty Audience, no token that names an audience is accepted.
+	// Audience, AllowNoAudience, Scope, RequiredClaims, ClockSkew, the names of claims, the prefixes,
+	// UserTaken, GroupTaken, SSO.MaxSession and SSO.Unrestricted. With an empty Audience, no token that names
+	// an audience is accepted.
 	Current func() OAuthOptions
 
 	// Transport, if it is not nil, carries the requests to the provider in place of the network.

@@ -49,8 +49,3 @@ func (a *Authenticator) tokenValidity(id string, m users.Mechanism) Validity {
 		return token.Until, nil
 	}
 }
-
-// fixedValidity is the validity of a credential that the cluster does not store, such as an OAuth token.
-func fixedValidity(expires time.Time) Validity {
-	return func() (time.Time, error) { return expires, nil }
-}

@@ -58,9 +58,6 @@ func (x *Exchange) Step(ctx context.Context, message []byte) (reply []byte, who 
 		return nil, nil, x.refusal
 	}
 	x.done = who != nil
-	if x.done && x.validity == nil {
-		x.validity = fixedValidity(who.Until)
-	}
 	if longest := x.authenticator.options.Reauthenticate(); who != nil && longest > 0 {
 		end := time.Now().Add(longest)
 		if who.Until.IsZero() || end.Before(who.Until) {

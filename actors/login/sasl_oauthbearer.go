@@ -33,6 +33,7 @@ func (bearerSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byt
 	if authzID != "" && authzID != owner.user && authzID != owner.subject {
 		return nil, nil, errAuthzID(x.user, authzID)
 	}
+	x.validity = owner.validity
 	return []byte{}, owner.identity(), nil
 }
 

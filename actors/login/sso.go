@@ -32,6 +32,9 @@ type SSOOptions struct {
 	ClientSecret string        // is empty for a public client
 	Scopes       []string      // are requested in addition to openid
 	MaxSession   time.Duration // ends a session before its token expires; zero sets no limit
+
+	// Unrestricted says that whoever signs on would be an administrator. Every sign-on is then refused.
+	Unrestricted bool
 }
 
 // SSO signs people on at one OpenID provider, by the authorization code flow with PKCE (OpenID Connect Core,
@@ -57,6 +60,7 @@ func NewAuthRequest(redirectURL string) AuthRequest {
 // SignOn is a successful single sign-on.
 type SignOn struct {
 	Identity
+	Validity Validity // reports a name of the user that has come to belong to somebody else
 	// LogoutURL ends the session at the provider (RP-Initiated Logout 1.0). It is empty if that is not offered.
 	LogoutURL string
 }
@@ -84,12 +88,15 @@ func (s *SSO) Finish(
 	ctx context.Context, request AuthRequest, response url.Values, loggedOutURL string,
 ) (result SignOn, err error) {
 	err = s.withProvider(ctx, func(metadata *providerMetadata) error {
+		rules := s.issuer.rules()
+		if rules.options.SSO.Unrestricted {
+			return errors.New("single sign-on needs access.acls or required_claims")
+		}
 		tokens, err := s.redeem(ctx, metadata, request, response)
 		if err != nil {
 			return err
 		}
 		idToken, _ := tokens.Extra("id_token").(string) // verifyIDToken refuses the empty token.
-		rules := s.issuer.rules()
 		verified, err := s.verifyIDToken(ctx, rules, idToken, request.Nonce)
 		if err != nil {
 			return err
@@ -101,7 +108,10 @@ func (s *SSO) Finish(
 		if limit := rules.options.SSO.MaxSession; limit > 0 && time.Until(owner.until) > limit {
 			owner.until = time.Now().Add(limit)
 		}
-		result = SignOn{Identity: *owner.identity(), LogoutURL: s.logoutURL(metadata, idToken, loggedOutURL)}
+		result = SignOn{
+			Identity: *owner.identity(), Validity: owner.validity,
+			LogoutURL: s.logoutURL(metadata, idToken, loggedOutURL),
+		}
 		return nil
 	})
 	return result, err

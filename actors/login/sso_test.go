@@ -1,6 +1,7 @@
 package login
 
 import (
+	"errors"
 	"net/url"
 	"strings"
 	"testing"
@@ -93,4 +94,21 @@ func TestSignOnByEmailWithTheSecretInTheForm(t *testing.T) {
 			t.Errorf("an address that is not verified: %s", got)
 		}
 	})
+}
+
+func TestNobodySignsOnAsAnAdministratorOrUnderATakenName(t *testing.T) {
+	taken := func(string) error { return errors.New("is taken") }
+	for want, change := range map[string]func(*OAuthOptions){
+		"needs access.acls":    func(o *OAuthOptions) { o.SSO.Unrestricted = true },
+		`user "ann" is taken`:  func(o *OAuthOptions) { o.UserTaken = taken },
+		`group "ops" is taken`: func(o *OAuthOptions) { o.GroupTaken = taken },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			options := discovering(oidcmock.New("https://staff.example"))
+			change(&options)
+			if got := outcome(signOn(t, options, oidcmock.Person{ID: members{"groups": "ops"}})); !strings.Contains(got, want) {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		})
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -16,7 +17,11 @@ type tokenOwner struct {
 	user    string // with the issuer's prefix
 	groups  acl.Groups
 	until   time.Time
+	taken   func() error // reports a name that belongs to somebody else by now
 }
+
+// validity revokes the token once a user or a role with one of its names has been created.
+func (o tokenOwner) validity() (time.Time, error) { return o.until, o.taken() }
 
 func (o tokenOwner) identity() *Identity {
 	return &Identity{Principal: principal(o.user), Groups: o.groups, Until: o.until}
@@ -28,6 +33,20 @@ type namespace struct {
 	// reserved are the longer prefixes of other issuers. Without them, an issuer with no prefix could name its
 	// user "partner:ann" and so pass for the issuer with the prefix "partner:".
 	reserved []string
+	taken    func(name string) error // may be nil
+}
+
+// checkFree returns an error for the first of the qualified names that belongs to somebody else.
+func (n *namespace) checkFree(kind string, names ...string) error {
+	if n.taken == nil {
+		return nil
+	}
+	for _, name := range names {
+		if err := n.taken(name); err != nil {
+			return fmt.Errorf("a token whose %s %s %w", kind, quoted(name), err)
+		}
+	}
+	return nil
 }
 
 func (n *namespace) reserve(prefix string) {
@@ -62,23 +81,23 @@ func (r *tokenRules) ownerOf(claims claimSet) (tokenOwner, error) {
 
 // groupsOf returns the groups that the claims of a user name. Groups that cannot all be read are an error,
 // because a DENY rule may name the missing group.
-func (r *tokenRules) groupsOf(claims claimSet, user string) (acl.Groups, error) {
+func (r *tokenRules) groupsOf(claims claimSet, user string) ([]string, error) {
 	path := r.options.GroupsClaim
 	if path == "" {
-		return acl.Groups{}, nil
+		return nil, nil
 	}
 	names, err := claims.groupNames(path)
 	if err != nil {
-		return acl.Groups{}, invalid("a token of %s whose claim %s %v", quoted(user), path, err)
+		return nil, invalid("a token of %s whose claim %s %v", quoted(user), path, err)
 	}
 	for n, name := range names {
 		var own bool
 		if names[n], own = r.groups.qualify(name); !own {
-			return acl.Groups{}, invalid("a token of %s whose group %s has the prefix of another issuer",
+			return nil, invalid("a token of %s whose group %s has the prefix of another issuer",
 				quoted(user), quoted(names[n]))
 		}
 	}
-	return acl.NewGroups(names...), nil
+	return names, nil
 }
 
 // groupNames reads the claim at path, a list of names or one name.

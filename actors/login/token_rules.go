@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // tokenRules are the rules of one issuer as they were when a validation began. Of the options, only those
@@ -29,7 +31,8 @@ func (i *tokenIssuer) rules() *tokenRules {
 	o := i.currentOptions()
 	o.SubjectClaim, o.ScopeClaim = cmp.Or(o.SubjectClaim, "sub"), cmp.Or(o.ScopeClaim, "scope")
 	r := &tokenRules{options: o}
-	r.users.prefix, r.groups.prefix = o.UserPrefix, o.GroupPrefix
+	r.users = namespace{prefix: o.UserPrefix, taken: o.UserTaken}
+	r.groups = namespace{prefix: o.GroupPrefix, taken: o.GroupTaken}
 	for _, issuer := range i.others {
 		other := issuer.currentOptions()
 		r.users.reserve(other.UserPrefix)
@@ -77,9 +80,19 @@ func (r *tokenRules) admit(sources claimSources, until time.Time) (tokenOwner, e
 			return owner, invalid("a token of %s without the required claim %s", quoted(owner.user), quoted(entry))
 		}
 	}
-	owner.until = until
-	owner.groups, err = r.groupsOf(sources.with(r.options.GroupsClaim), owner.user)
-	return owner, err
+	user := owner.user
+	groups, err := r.groupsOf(sources.with(r.options.GroupsClaim), user)
+	if err != nil {
+		return owner, err
+	}
+	owner.until, owner.groups = until, acl.NewGroups(groups...)
+	owner.taken = func() error {
+		return cmp.Or(r.users.checkFree("user", user), r.groups.checkFree("group", groups...))
+	}
+	if err := owner.taken(); err != nil {
+		return owner, invalid("%v", err)
+	}
+	return owner, nil
 }
 
 // isUnverifiedEmail reports whether the subject is the user's email address, under whichever claim, and

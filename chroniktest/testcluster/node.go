@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -110,6 +111,9 @@ func (n *Node) optionsFor(p *process) broker.Options {
 	}))
 	if n.Network != nil {
 		p.network.Network, options.Network = n.Network, &p.network
+		if !options.Config.HasPeerChoice() { // The node cannot see that the wrapped network is in memory.
+			options.Config.PeerSecret = config.NoPeerSecret
+		}
 	}
 	if n.FS == nil && n.Disk != nil {
 		options.FS = n.Disk

@@ -44,7 +44,11 @@ broker.rack=a"\\'b
 `, "\n", "\r\n"), exitOK)
 	expect(t, fmt.Sprintln(got.NodeID, got.DataDir, got.DataDirs, got.Topics.Partitions, got.ReplicationFactor, got.Topics.AutoCreate, got.Log.MaxMessageBytes, got.Rack, got.Bind.Raft, got.Peers[2], got.Listeners[0].Advertise),
 		`2 /data/a-chronik /data/b-chronik 6 3 false 2MiB a"\'b 0.0.0.0:9093 {3 c.example:9092  c.example:9093} public.example:9092`)
-	expect(t, output, "#   num.io.threads: ", "log.cleanup.policy: Set it on the running cluster")
+	expect(t, output, "#   num.io.threads: ", "log.cleanup.policy: Set it on the running cluster", "peer_secret = 'none'")
+
+	// With ACLs, an open Raft port would be the way around them.
+	_, output = converted(t, combinedNode+"authorizer.class.name=kafka.security.authorizer.AclAuthorizer", exitUsage)
+	expect(t, output, "#   the result: peer_secret is missing")
 
 	_, output = converted(t, "broker.id=0\nzookeeper.connect=z.example\ndefault.replication.factor=3", exitOK)
 	expect(t, output, "node_id = 0", "add [[peers]]", "replication_factor = 3 was left out")

@@ -55,7 +55,7 @@ func TestDataInAFolderWithAStrangeNameIsNotLeftBehind(t *testing.T) {
 // TestANodeThatWasNeverToldItsIdGoesOn: its data says who it is.
 func TestANodeThatWasNeverToldItsIdGoesOn(t *testing.T) {
 	dir := t.TempDir()
-	environ := []string{"CHRONIK_DATA_DIR=" + dir, "CHRONIK_CLUSTER_PEERS=a:1:2:3,b:1:2:3,c:1:2:3"}
+	environ := []string{"CHRONIK_DATA_DIR=" + dir, "CHRONIK_CLUSTER_PEERS=a:1:2:3,b:1:2:3,c:1:2:3", "CHRONIK_PEER_SECRET=none"}
 	if got, text := started(environ...); got != nil || !strings.Contains(text, "node_id: is missing") {
 		t.Errorf("without data: got %+v, %s", got, text)
 	}

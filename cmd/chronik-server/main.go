@@ -123,7 +123,7 @@ type helpCommand struct {
 
 type startCommand struct {
 	Config    *string  `short:"c" name:"config" placeholder:"FILE" help:"TOML file with settings ($CHRONIK_CONFIG)."`
-	Bind      *string  `name:"bind" placeholder:"ADDR" help:"Address of the Kafka listener: HOST, HOST:PORT or :PORT (default 0.0.0.0 and the port of this node in [[peers]], or 9092)."`
+	Bind      *string  `name:"bind" placeholder:"ADDR" help:"Address of the Kafka listener: HOST, HOST:PORT or :PORT (default 127.0.0.1, or 0.0.0.0 if --advertise, --join or [[peers]] names another host; the port of this node in [[peers]], or 9092)."`
 	Advertise *string  `name:"advertise" placeholder:"HOST[:PORT]" help:"Address that clients connect to."`
 	Registry  bool     `name:"registry" help:"Run the schema registry, on port 8081 unless registry.bind has an address."`
 	NodeID    *string  `name:"node-id" placeholder:"N" help:"Id of this node (default 1)."`

@@ -65,7 +65,8 @@ func stopSignals() <-chan os.Signal {
 // start runs a node until it is told to stop or has to.
 func start(p process, line *commandLine) int {
 	settings, notes, err := line.settings(p.environ, false)
-	if problems := checks.MissingListener(&settings); err == nil && problems != nil {
+	problems := append(checks.MissingListener(&settings), settings.Exposures()...)
+	if err == nil && problems != nil {
 		err = &config.Error{Problems: problems}
 	}
 	if err == nil {

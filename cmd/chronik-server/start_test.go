@@ -199,7 +199,7 @@ func TestHelpAndVersion(t *testing.T) {
 
 func TestTheRegistryFlagKeepsAConfiguredAddress(t *testing.T) {
 	line := commandLine{Start: startCommand{Registry: true}}
-	for configured, want := range map[string]string{"": "0.0.0.0:8081", "off": "0.0.0.0:8081", "localhost:9000": "localhost:9000"} {
+	for configured, want := range map[string]string{"": "127.0.0.1:8081", "off": "127.0.0.1:8081", "localhost:9000": "localhost:9000"} {
 		got, _, err := line.settings([]string{"CHRONIK_REGISTRY_BIND=" + configured}, false)
 		if err != nil || got.Registry.Bind != want {
 			t.Errorf("%q: got %q and %v, want %q", configured, got.Registry.Bind, err, want)

@@ -8,15 +8,13 @@ import (
 
 const nodeContainer = "spec.template.spec.containers.0."
 
-func TestProbesUseOnlyCommandsThatTheImageHas(t *testing.T) {
-	for tag, isCurrent := range map[string]bool{
-		"": true, "0.4.0": true, "v0.10.1-rc.01": true, "1.0.0": true, "0.3.0": false, "nightly": false,
-	} {
+func TestEveryImageGetsTheSameProbes(t *testing.T) {
+	for _, tag := range []string{"", "nightly"} {
 		set := nodes(t, "--set-string=image.tag="+tag)
 		for path, command := range map[string]string{
 			"startupProbe": "cluster live", "livenessProbe": "cluster live", "lifecycle.preStop": "cluster can-stop",
 		} {
-			if got := fmt.Sprint(set.at(nodeContainer + path)); strings.Contains(got, command) != isCurrent {
+			if got := fmt.Sprint(set.at(nodeContainer + path)); !strings.Contains(got, command) {
 				t.Errorf("tag %q: %s is %s", tag, path, got)
 			}
 		}

@@ -79,11 +79,9 @@ func TestTheHookRunsWheneverTheNodesMayDiffer(t *testing.T) {
 	}
 }
 
-func TestAnImageThatMayBeOlderGetsNoNewCommands(t *testing.T) {
-	pinned := rendered(t, "--set=image.tag=0.1.0,nodes=3")
-	pinned["StatefulSet orders"].expect(t, map[string]any{"spec.template.spec.initContainers": nil})
-	if pinned["Job orders-scale"] != nil || upgraded(t, pinned, "image.tag=v9,replicas=3")["Job orders-scale"] == nil {
-		t.Error("want the hook only with the value replicas")
+func TestEveryImageGetsTheHook(t *testing.T) {
+	if rendered(t, "--set=image.tag=nightly,nodes=3")["Job orders-scale"] == nil {
+		t.Error("a change of the value nodes would bypass the hook")
 	}
 }
 

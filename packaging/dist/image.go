@@ -108,7 +108,7 @@ func (r *release) config(image v1.Image, t target) *v1.ConfigFile {
 	config.Config = v1.Config{
 		Entrypoint:   []string{"/usr/bin/chronik-server"},
 		Cmd:          []string{"start"},
-		Env:          []string{"PATH=/usr/bin", "CHRONIK_DATA_DIR=/data"},
+		Env:          []string{"PATH=/usr/bin", "CHRONIK_DATA_DIR=/data", "CHRONIK_DEFAULT_HOST=0.0.0.0"},
 		User:         fmt.Sprintf("%d:%[1]d", user),
 		WorkingDir:   "/data",
 		Volumes:      map[string]struct{}{"/data": {}},

@@ -77,7 +77,7 @@ func (s *sessions) find(value string) (console.Entry, bool) {
 	case one == nil:
 		return console.Entry{}, false
 	case now.Sub(one.used) > sessionIdle, now.Sub(one.begun) > sessionTime,
-		!one.Until.IsZero() && now.After(one.Until), !one.SSO && s.host.Seal(one.Principal) != one.Seal:
+		!one.Until.IsZero() && now.After(one.Until), s.host.IsRevoked(one.Entry):
 		delete(s.live, at)
 		return console.Entry{}, false
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
@@ -13,12 +14,13 @@ import (
 // thousands of times.
 const credentialPollInterval = time.Second
 
-// credentials identifies one version of the cluster's passwords and delegation tokens. Both sets are
-// immutable, so == notices every change.
+// credentials identifies one version of the cluster's passwords, delegation tokens and roles. The sets
+// are immutable, so == notices every change.
 type credentials struct {
 	passwords users.Set
 	tokens    users.Tokens
-	enforced  bool // access.disconnect_revoked
+	roles     acl.Set // A new role revokes the OAuth tokens that have a group of its name.
+	enforced  bool    // access.disconnect_revoked
 }
 
 // pollCredentials has all connections check their credentials if any credential has changed. A connection
@@ -30,7 +32,7 @@ func (a *Actor) pollCredentials(c *kit.Context) {
 		return
 	}
 	image := env.Image()
-	current := credentials{image.Users(), image.Tokens(), env.Access().DisconnectRevoked}
+	current := credentials{image.Users(), image.Tokens(), image.ACLs(), env.Access().DisconnectRevoked}
 	if current != a.credentials && (current.enforced || a.credentials.enforced) {
 		a.credentials = current
 		for _, child := range c.Children() {

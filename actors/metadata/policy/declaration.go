@@ -2,7 +2,6 @@ package policy
 
 import (
 	"cmp"
-	"net"
 	"slices"
 	"strings"
 
@@ -88,7 +87,7 @@ func (d *Declaration) addIssuer(c *config.Config, issuer config.OAuth) {
 }
 
 func isRescue(c *config.Config, listener config.Listener) bool {
-	return listener.Name == RescueListener && onLoopback(listener.Bind) && !listener.RequiresAuth() &&
+	return listener.Name == RescueListener && config.IsLoopback(listener.Bind) && !listener.RequiresAuth() &&
 		slices.Contains(c.Access.Principals(), anonymous)
 }
 
@@ -108,16 +107,11 @@ func exemptions(c *config.Config) (prefixes []string) {
 	for _, port := range [][2]string{{AdminPort, c.Bind.Metrics}, {RegistryPort, c.Registry.Bind}} {
 		if table, bind := port[0], port[1]; bind == config.Off {
 			prefixes = append(prefixes, table)
-		} else if onLoopback(bind) {
+		} else if config.IsLoopback(bind) {
 			prefixes = append(prefixes, table+"tls.cert")
 		}
 	}
 	return prefixes
-}
-
-func onLoopback(address string) bool {
-	host, _, _ := net.SplitHostPort(address) // The configuration is complete.
-	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
 // partialDeclaration describes a node by its registration, which may be nil.

@@ -20,8 +20,8 @@ type aclPlan struct {
 
 func (r *run) aclKey(one rules.ACL) stateKey { return stateKey{Source: r.sourceID, ACL: one} }
 
-var errUnguarded = errors.New("the source has ACLs, and the new cluster lets everybody do everything; set " +
-	"access.acls there, or give --without acls")
+var errUnguarded = errors.New("the source has ACLs turned on, and the new cluster lets everybody do " +
+	"everything; set access.acls there, or give --without acls")
 
 // planACLs compares the ACLs of both clusters. A source without an authorizer has revoked nothing.
 func (r *run) planACLs(ctx context.Context) error {
@@ -37,10 +37,12 @@ func (r *run) planACLs(ctx context.Context) error {
 		return err
 	}
 	here, err := r.to.permissions(ctx)
-	if errors.Is(err, kerr.SecurityDisabled) && len(there) > 0 {
+	if errors.Is(err, kerr.SecurityDisabled) {
+		// An authorizer without ACLs admits only super users, unless it is set to admit everybody.
+		if len(there) == 0 && r.from.unruledAccess(ctx) == unruledOpen {
+			return nil
+		}
 		return errUnguarded
-	} else if errors.Is(err, kerr.SecurityDisabled) {
-		return nil
 	}
 	if err == nil {
 		r.acls = r.compareACLs(there, here)

@@ -12,7 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/chroniktest"
 )
 
 // aclsOf parses ACLs for reading topics: +name allows, -name denies, and name* is a prefix.
@@ -113,4 +115,23 @@ func TestAnInterruptionLeavesNoTopicWithoutACLs(t *testing.T) {
 		m.contains(fmt.Sprint(r.syncACLs(ctx)), "the new cluster, ACLs")
 		m.hasACLs(aclsOf("+team-x"))
 	})
+}
+
+// Without any ACL, an authorizer admits only super users, unless it admits everybody.
+func TestAnOpenClusterTakesNothingThatAnAuthorizerCloses(t *testing.T) {
+	for _, isOpen := range []bool{false, true} {
+		testMove(t, func(m move) {
+			m.from.create("a")
+			m.from.put("a", 0, "k=1")
+			m.to.broker = chroniktest.Start(m.T)
+			m.to.cluster = clusterOf(m.T, m.to.broker)
+			var command Command
+			if !isOpen {
+				m.imports(command, "--without acls")
+				command.Without = []string{"acls"}
+			}
+			m.imports(command)
+			m.equal(m.to.records("a"), "0:k=1")
+		}, func(c *config.Config) { c.Access.OpenUnruled = isOpen })
+	}
 }

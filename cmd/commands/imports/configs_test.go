@@ -56,7 +56,7 @@ func TestSchemaValidationIsCopiedOnlyToAClusterWithARegistry(t *testing.T) {
 
 		m.to.broker = chroniktest.Start(m.T, chroniktest.SchemaRegistry())
 		m.to.cluster = clusterOf(m.T, m.to.broker)
-		m.imports(Command{})
+		m.imports(Command{Without: []string{"acls"}})
 		m.equal(m.to.own("a"), "map[confluent.value.schema.validation:true]")
 		m.equal(m.to.records("a"), "0:k=1")
 	})

@@ -58,27 +58,33 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 		return ops.Misuse("%v", err)
 	}
 	settings, notes, wrong := startable(source, c.KafkaEnv)
+	if settings != nil {
+		notes = append(notes, closedByDefault(settings)...)
+	}
 	var later []config.Problem
 	title := "a node could not start:"
 	if wrong == nil {
-		tls := checkTLS(&settings)
-		later = slices.Concat(startupProblems(&settings), tls.fatal, badIssuerFiles(&settings))
+		tls := checkTLS(settings)
+		later = slices.Concat(startupProblems(settings), tls.fatal, badIssuerFiles(settings))
 		if len(later) == 0 {
 			title = "a node would start, but some of its connections would fail:"
 		}
-		later, notes = append(later, tls.problems...), slices.Concat(notes, tls.notes, firstUserNotes(&settings))
-		notes = append(notes, closedByDefault(&settings)...)
+		later, notes = append(later, tls.problems...), slices.Concat(notes, tls.notes, firstUserNotes(settings))
 		if c.Production {
 			if len(later) == 0 {
 				title = "a node would start, but the configuration is not safe for production:"
 			}
-			unsafe, unknown := c.checkProduction(s, &settings)
+			unsafe, unknown := c.checkProduction(s, settings)
 			later, notes = append(later, unsafe...), append(notes, unknown...)
 		}
 	}
-	problems := append(problemsOf(wrong), later...)
+	problems := slices.Concat(wrong, later)
 	if s.JSON {
 		err = s.Value(result(path, problems, notes))
+	} else {
+		for _, note := range notes {
+			s.Note("Note: %s", show.Text(note))
+		}
 	}
 	switch {
 	case wrong != nil:
@@ -87,9 +93,6 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 		return errors.New(withProblems(title, later))
 	case err != nil || s.JSON:
 		return err
-	}
-	for _, note := range notes {
-		s.Note("Note: %s", show.Text(note))
 	}
 	path = cmp.Or(path, "the environment")
 	if c.Production {
@@ -117,24 +120,6 @@ func firstUserNotes(c *config.Config) []string {
 	}
 	return []string{"every listener needs a password and access.first_user is not set, so no Kafka client " +
 		"could log in to a new cluster; set it on all nodes before their first start"}
-}
-
-// closedByDefault names the defaults that shut out callers of a cluster with logins, each with the step that
-// lets them in. A file that names the setting has made its choice.
-func closedByDefault(c *config.Config) (notes []string) {
-	note := func(applies bool, key, text string) {
-		if applies && c.HasLogins() && !c.Names(key) {
-			notes = append(notes, key+" is on by default: "+text)
-		}
-	}
-	isPlain := func(bind, cert string) bool { return bind != config.Off && cert == "" && !isLoopback(bind) }
-	note(c.Bind.Metrics != config.Off, "admin.require_login",
-		"commands on this machine and Prometheus need a user or admin.api_key")
-	note(isPlain(c.Bind.Metrics, c.Admin.TLS.Cert), "admin.require_tls",
-		"other machines cannot log in to the HTTP listener until you set admin.tls.cert")
-	note(isPlain(c.Registry.Bind, c.Registry.TLS.Cert), "admin.require_tls",
-		"other machines cannot log in to the schema registry until you set registry.tls.cert")
-	return notes
 }
 
 func result(path string, problems []config.Problem, notes []string) checked {

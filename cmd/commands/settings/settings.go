@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/alecthomas/kong"
 
@@ -45,18 +46,28 @@ func sourceOf(path string, environ []string, line *kong.Context) (config.Source,
 	return source, err
 }
 
-// startable loads a configuration as a start does, and checks it with OverlookedData.
-func startable(source config.Source, kafkaEnv bool) (settings config.Config, notes []string, err error) {
+// startable loads a configuration as a start does, and returns the problems for which a start refuses it. It
+// goes on after a stray variable, so that one check names all steps. settings is nil if it could not go on.
+func startable(source config.Source, kafkaEnv bool) (_ *config.Config, notes []string, _ []config.Problem) {
 	source.Asking = true // A check may not see the data directory, whose cluster may have users.
 	warnings, err := convert.Environment(&source, kafkaEnv)
-	if source.Asking = false; err != nil {
-		return settings, nil, err
+	if err != nil {
+		return nil, nil, problemsOf(err)
 	}
-	settings, notes, err = config.Load(source)
-	if err == nil {
-		err = OverlookedData(&settings)
+	var problems []config.Problem
+	if !kafkaEnv {
+		problems = convert.Unapplied(source.Environ)
 	}
-	return settings, append(warnings, notes...), err
+	source.Asking = false
+	settings, notes, err := config.Load(source)
+	if problems = append(problems, problemsOf(err)...); err != nil {
+		source.Asking = true
+		if settings, _, err = config.Load(source); err != nil {
+			return nil, append(warnings, notes...), problems
+		}
+	}
+	problems = slices.Concat(problems, settings.Exposures(), problemsOf(OverlookedData(&settings)))
+	return &settings, append(warnings, notes...), problems
 }
 
 // problemsOf returns what is wrong, one by one.

@@ -27,8 +27,7 @@ zones:
 image:
   # Where your cluster can pull it from. "make dist" builds it, for a registry of your own.
   repository: chronik
-  # The version of the chart if it is empty. With another tag, set replicas too, unless the image is older than the
-  # chart: without it, the chart neither scales the cluster nor looks for zones.
+  # The version of the chart if it is empty. Another tag has to be of the same release.
   tag: ""
   # Names of Secrets with the credentials for the registry.
   pullSecrets: []

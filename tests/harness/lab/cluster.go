@@ -60,6 +60,7 @@ func New(t testing.TB, options Options) *Cluster {
 	}
 	if options.Network != nil { // A broken link makes its ends unhealthy.
 		c.Expect(NodeUnhealthy)
+		options.Env = append([]string{"CHRONIK_PEER_SECRET=none"}, options.Env...) // Its hosts are not on loopback.
 	}
 	for _, line := range options.Lines {
 		c.lines = append(c.lines, regexp.MustCompile(line))

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/tests/harness/oidcmock"
 	"github.com/chronik-go/chronik/tests/harness/settingfiles"
@@ -145,6 +146,23 @@ func TestPolicyChecksTokensOnANodeThatInheritsTheRules(t *testing.T) {
 			token := provider.Token(oidcmock.Claims{"scope": "write", "hd": "example.com"}, oidcmock.Claims{claim: "other"})
 			w.createAt("node-2:9093", claim, want, kgo.SASL(bearer(token)))
 		}
+	})
+}
+
+// Each file is safe by itself, but the cluster takes the prefix away that tells the two issuers apart.
+func TestPolicyRefusesTokensOfIssuersThatComeToShareNames(t *testing.T) {
+	inWorld(t, func(w *world) {
+		provider, jwks := w.newIssuer()
+		one := w.serveFiles(settingfiles.Issuer(jwks).With(withLogins, file{
+			"listeners":         "[{ name = 'clients', bind = 'HOST:9093', sasl = ['OAUTHBEARER'] }]",
+			"issuers":           "[{ issuer = 'other', audience = 'kafka', jwks = '" + jwks + "' }]",
+			"oauth.user_prefix": "staff-",
+		}))[0]
+		login := kgo.SASL(bearer(provider.Token(oidcmock.Claims{"sub": "app"})))
+		w.createAt("node-1:9093", "before", nil, login)
+		one.change("settings", admin.ChangeSetting{Key: "oauth.user_prefix", Issuer: "issuer", Value: new(""), Confirm: true})
+		propagate()
+		w.createAt("node-1:9093", "after", kerr.SaslAuthenticationFailed, login)
 	})
 }
 

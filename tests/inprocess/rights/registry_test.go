@@ -165,12 +165,13 @@ func TestTokensAndCertificatesAreLoginsOfTheRegistry(t *testing.T) {
 		bearer := func(claims oidcmock.Claims) caller {
 			return secure.with("Authorization", "Bearer "+provider.Token(claims))
 		}
-		for principal, user := range map[string]caller{"User:ops": certified, "Group:dev": bearer(oidcmock.Claims{"groups": []string{"dev"}})} {
+		for principal, user := range map[string]caller{"User:ops": certified, "Group:dev": bearer(oidcmock.Claims{"sub": "app", "groups": []string{"dev"}})} {
 			n.expect(user, registerOrders, stringSchema, 403)
 			n.ruleFor(principal, allowSubjects("orders"))
 			n.expect(user, registerOrders, stringSchema, 200)
 		}
-		for _, unknown := range []caller{secure, certified.with("Via", "1.1 proxy"), bearer(oidcmock.Claims{"exp": 1})} {
+		expired, asStoredUser := bearer(oidcmock.Claims{"sub": "app", "exp": 1}), bearer(oidcmock.Claims{"sub": "ann"})
+		for _, unknown := range []caller{secure, certified.with("Via", "1.1 proxy"), expired, asStoredUser} {
 			n.expect(unknown, registerOrders, stringSchema, 401)
 		}
 	})

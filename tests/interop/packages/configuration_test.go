@@ -38,13 +38,13 @@ func TestAnInstalledNodeServesItsOwnMachineOnly(t *testing.T) {
 	if want := "/var/lib/chronik"; settings.DataDir != want {
 		t.Errorf("got data in %s, want %s", settings.DataDir, want)
 	}
-	if want := "127.0.0.1:9092"; settings.Bind.Kafka != want {
+	if want := "127.0.0.1:9092"; settings.Bind.Kafka != want || !settings.IsLocalByDefault() {
 		t.Errorf("got %s for clients, want %s", settings.Bind.Kafka, want)
 	}
 }
 
 func TestAnInstalledNodeHasTheAccessDefaultsOfTheProgram(t *testing.T) {
-	got, want := load(t, read(t, "linux/chronik.toml")), load(t, "bind.kafka = '127.0.0.1'")
+	got, want := load(t, read(t, "linux/chronik.toml")), load(t, "")
 	if !reflect.DeepEqual(got.Admin, want.Admin) || !reflect.DeepEqual(got.Access, want.Access) {
 		t.Errorf("got %+v and %+v, want %+v and %+v", got.Admin, got.Access, want.Admin, want.Access)
 	}
@@ -61,7 +61,7 @@ func TestExamplesInTheConfigurationHold(t *testing.T) {
 	}
 	shipped := load(t, text)
 	cluster := load(t, strings.NewReplacer( // what the comments tell people to do for a cluster
-		"\nkafka = \"127.0.0.1\"\n", "\n", `peer_secret = ""`, `peer_secret = "`+strings.Repeat("5ec2e7", 4)+`"`,
+		`peer_secret = ""`, `peer_secret = "`+strings.Repeat("5ec2e7", 4)+`"`,
 	).Replace(example.ReplaceAllString(text, "$1")))
 	if len(cluster.Peers) != 3 || cluster.Rack == "" || cluster.Advertise.Kafka == shipped.Advertise.Kafka {
 		t.Errorf("got %d peers, rack %q, advertised %s: examples were overlooked", len(cluster.Peers), cluster.Rack,

@@ -134,6 +134,7 @@ func (n *node) start() {
 	n.disk.begin()
 	w.log("node %d starts (%d)", n.id, n.starts)
 	settings := n.settings()
+	settings.PeerSecret = config.NoPeerSecret // The network is simulated.
 	system := kit.SystemConfig{Logger: l.logger(), Clock: clock{l}, Dispatcher: l, Trace: l.trace}
 	system.OnFailure = func(who kit.Address, reason any) { l.failed(fmt.Errorf("%s failed: %v", who, reason)) }
 	if w.options.hangs {

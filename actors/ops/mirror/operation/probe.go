@@ -185,7 +185,7 @@ func (p *probing) tryACLs(c *kit.Context, done steps.Done) {
 		case err != nil:
 			p.refuse("the source does not list its ACLs, which takes Describe on the cluster; or give --without "+
 				"acls: %v", err)
-		case len(there) > 0 && !p.local.Access().Enforced:
+		case !p.local.Access().Enforced:
 			p.refuse("%s", syncer.Unguarded)
 		}
 		done(c, nil)

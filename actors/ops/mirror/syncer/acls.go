@@ -20,9 +20,10 @@ import (
 // maxACLProblems bounds the ACLs that the status names one by one.
 const maxACLProblems = 5
 
-// Unguarded is the problem of a source with ACLs whose standby has none.
-const Unguarded = "the source has ACLs, and this cluster lets everybody do everything; set access.acls, or " +
-	"give --without acls"
+// Unguarded is the problem of a source with an authorizer whose standby has none. Even without an ACL, such a
+// source may admit only super users.
+const Unguarded = "the source has ACLs turned on, and this cluster lets everybody do everything; set " +
+	"access.acls, or give --without acls"
 
 // syncACLs compares the ACLs of both clusters. A source without an authorizer has revoked nothing.
 func (r *round) syncACLs(c *kit.Context, done steps.Done) {
@@ -32,10 +33,8 @@ func (r *round) syncACLs(c *kit.Context, done steps.Done) {
 			done(c, off("the source has no authorizer"))
 		case err != nil:
 			done(c, err)
-		case !r.local.Access().Enforced && len(there) > 0:
-			done(c, errors.New(Unguarded))
 		case !r.local.Access().Enforced:
-			done(c, nil)
+			done(c, errors.New(Unguarded))
 		case len(r.promoted) == 0:
 			r.applyACLs(c, there, nil, done)
 		default:

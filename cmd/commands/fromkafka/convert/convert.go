@@ -77,6 +77,7 @@ func (c *conversion) convert() []endpoint {
 	if len(c.problems) == 0 {
 		c.convertQuorum(endpoints)
 		c.convertListeners(endpoints)
+		c.keepPlaintextQuorum()
 	}
 	return endpoints
 }
@@ -157,6 +158,9 @@ func (c *conversion) validate(check func(config.Config) []string) {
 	}
 	for _, reason := range check(loaded) {
 		c.refuse("the result", "%s", reason)
+	}
+	for _, exposure := range loaded.Exposures() {
+		notes = append(notes, exposure.Key+" "+exposure.Reason)
 	}
 	for _, note := range notes {
 		c.task("the result", "%s.", note)

@@ -30,24 +30,34 @@ func Environment(source *config.Source, flag bool) (warnings []string, err error
 	if enabled || flag {
 		return applyEnvironment(source, "")
 	}
-	names := slices.Sorted(maps.Keys(kafkaVariables(source.Environ)))
-	if at := slices.IndexFunc(names, guardingVariable.MatchString); at >= 0 && choice == "" && !source.Asking {
-		return nil, &config.Error{Problems: []config.Problem{{
-			Origin: "environment " + names[at],
-			Reason: "would be ignored, although it protects access or records; " + Switch + "=true applies " +
-				"Kafka's variables, and " + Switch + "=false starts without them",
-		}}}
+	if problems := Unapplied(source.Environ); len(problems) > 0 && !source.Asking {
+		return nil, &config.Error{Problems: problems}
 	}
-	if len(names) > 0 {
+	if names := slices.Sorted(maps.Keys(kafkaVariables(source.Environ))); len(names) > 0 {
 		warnings = []string{"Kafka's variables are NOT applied without --kafka-env or " + Switch + "=true: " +
 			strings.Join(names, ", ")}
 	}
 	return warnings, nil
 }
 
-// guardingVariable matches the variables without which a node would let more clients in, or delete more.
-var guardingVariable = regexp.MustCompile(`_(AUTHORIZER|ACL|SUPER_USERS|SASL|SSL|TLS|CLIENT_USERS|` +
-	`RETENTION|CLEANUP_POLICY|DELETE_TOPIC)(_|$)`)
+// Unapplied returns a problem for each KAFKA_ variable without which a node would let more clients in, or
+// delete more records. It is for a start without --kafka-env, and finds none if Switch has a value.
+func Unapplied(environ []string) (problems []config.Problem) {
+	if config.Variable(environ, Switch) != "" {
+		return nil
+	}
+	variables := kafkaVariables(environ)
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		if guards(propertyOf(name, nil), variables[name]) {
+			problems = append(problems, config.Problem{
+				Origin: "environment " + name,
+				Reason: "would be ignored, although it protects access or records; " + Switch + "=true applies " +
+					"Kafka's variables, and " + Switch + "=false starts without them",
+			})
+		}
+	}
+	return problems
+}
 
 // applyEnvironment looks for all files below root, which is empty outside of tests.
 func applyEnvironment(source *config.Source, root string) ([]string, error) {

@@ -155,3 +155,47 @@ func TestWithoutTheFlagAWarningNamesTheVariables(t *testing.T) {
 		t.Error("an invalid switch counts as false")
 	}
 }
+
+func TestWithoutTheFlagAGuardingVariableStopsTheStart(t *testing.T) {
+	for variable, guards := range map[string]bool{
+		"KAFKA_LISTENERS=SASL_PLAINTEXT://:1":                          true,
+		"KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://a:1, ssl://a:2":    true,
+		"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=A:SASL_SSL,B:PLAINTEXT":  true,
+		"KAFKA_SECURITY_INTER_BROKER_PROTOCOL=SSL":                     true,
+		"KAFKA_AUTHORIZER_CLASS_NAME=a":                                true,
+		"KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND=false":                   true,
+		"KAFKA_SUPER_USERS=User:a":                                     true,
+		"KAFKA_CLIENT_PASSWORDS=hush":                                  true,
+		"KAFKA_LOG_RETENTION_HOURS=-1":                                 true,
+		"KAFKA_LOG_CLEANUP_POLICY=compact":                             true,
+		"KAFKA_DELETE_TOPIC_ENABLE=false":                              true,
+		"KAFKA_LISTENERS=PLAINTEXT://kassl:1,CONTROLLER://:2":          false,
+		"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=A:PLAINTEXT,B:PLAINTEXT": false,
+		"KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:2":                         false,
+		"KAFKA_HEAP_OPTS=-Xmx1g":                                       false,
+	} {
+		name, _, _ := strings.Cut(variable, "=")
+		_, err := Environment(&config.Source{Environ: []string{variable}}, false)
+		if (err != nil) != guards || guards && !strings.Contains(err.Error(), "environment "+name+":") {
+			t.Errorf("%s: got %v", variable, err)
+		}
+		if _, err := Environment(&config.Source{Environ: []string{variable, Switch + "=false"}}, false); err != nil {
+			t.Errorf("%s, when it is accepted: %v", variable, err)
+		}
+	}
+}
+
+func TestAPlaintextQuorumStaysOpenOnlyInAnOpenCluster(t *testing.T) {
+	for container, isOpen := range map[string]bool{
+		voters:                              true,
+		voters + "CHRONIK_ACCESS_ACLS=true": false,
+		voters + "KAFKA_AUTHORIZER_CLASS_NAME=kafka.security.authorizer.AclAuthorizer": false,
+	} {
+		source := config.Source{Environ: strings.Split(container, "|")}
+		_, err := applyEnvironment(&source, t.TempDir())
+		loaded, _, _ := config.Load(source)
+		if exposures := loaded.Exposures(); err != nil || (len(exposures) == 0) != isOpen {
+			t.Errorf("%s: got %v, %v", container, exposures, err)
+		}
+	}
+}

@@ -10,11 +10,19 @@ import (
 )
 
 var (
-	// critical matches, beside protective, the properties of security, retention and the quorum. It goes by
-	// words, so that it also matches properties that are misspelled, new, or of a vendor.
-	critical = regexp.MustCompile(`retention|cleanup|compaction\.lag|cleaner\.enable|timestamp|quorum|` +
-		`controllers|zookeeper\.connect|listeners|config\.providers|per\.ip|schema\.validation|` +
-		`(^|\.)(acls?|o?auth\w*|jaas|tls|users?|passwords?)(\.|$)`)
+	// guarding matches, beside protective, the properties of access and retention. It goes by words, so that
+	// it also matches properties that are misspelled, new, or of a vendor.
+	guarding = regexp.MustCompile(`retention|cleanup|compaction\.lag|cleaner\.enable|delete\.topic|` +
+		`(^|\.)(acls?|o?auth\w*|jaas|ssl|tls|sasl|users?|passwords?)(\.|$)`)
+
+	// critical matches the further properties that a conversion must not ignore, such as those of the quorum.
+	critical = regexp.MustCompile(`timestamp|quorum|controllers|zookeeper\.connect|listeners|` +
+		`config\.providers|per\.ip|schema\.validation`)
+
+	// namesProtocols matches the properties whose values have security protocols, and secureProtocol matches
+	// such a value unless all of them are PLAINTEXT.
+	namesProtocols = regexp.MustCompile(`listeners$|(^|\.)security\..*protocol(\.map)?$`)
+	secureProtocol = regexp.MustCompile(`(?i)(sasl\w*|ssl)["'\s]*(://|,|$)`)
 
 	// harmless matches the exceptions.
 	harmless = regexp.MustCompile(strings.Join([]string{
@@ -71,5 +79,13 @@ func isHarmless(property, value string, endpoints []endpoint) bool {
 	case strings.HasSuffix(property, "ssl.enabled.protocols"): // No listener accepts an older version.
 		return strings.Contains(strings.ToLower(value), "tlsv1.2")
 	}
-	return !protective.MatchString(property) && !critical.MatchString(property)
+	return !guards(property, value) && !critical.MatchString(property)
+}
+
+// guards reports whether a node without the property may let more clients in, or delete more records.
+func guards(property, value string) bool {
+	if namesProtocols.MatchString(property) {
+		return secureProtocol.MatchString(value)
+	}
+	return protective.MatchString(property) || guarding.MatchString(property)
 }

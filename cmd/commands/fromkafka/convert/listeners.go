@@ -131,6 +131,27 @@ func (c *conversion) convertListeners(endpoints []endpoint) {
 	}) {
 		c.loginCause = "listeners"
 	}
+	c.reportSharedNames()
+}
+
+// reportSharedNames says that a token no longer acts as the user of its name who logs in otherwise.
+func (c *conversion) reportSharedNames() {
+	const property, text = "sasl.enabled.mechanisms", "Unlike in Kafka, a token is refused if a user with a " +
+		`password has its name, or a super user who may have a certificate. To allow that, set %s.`
+	var tokens, others bool
+	for _, one := range c.listeners {
+		mechanisms, _ := one["sasl"].([]string) // A listener without SASL has none.
+		offers := slices.Contains(mechanisms, config.OAuthBearer)
+		tokens = tokens || offers
+		others = others || len(mechanisms) > 1 || len(mechanisms) == 1 && !offers || one["tls.ca"] != nil
+	}
+	switch {
+	case !tokens || !others || c.native.Names("oauth."+config.UserPrefixKey):
+	case c.env == nil:
+		c.task(property, text, `oauth.user_prefix = ""`)
+	default:
+		c.env.warn(property, text, `CHRONIK_OAUTH_USER_PREFIX='""'`)
+	}
 }
 
 // advertisedAddress fills in the name of the machine where Kafka would. A voter has a better default, its

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
@@ -109,6 +110,15 @@ func splitAddress(address string) (host string, port int) {
 	host, text, _ := net.SplitHostPort(address)
 	port, _ = strconv.Atoi(text)
 	return host, port
+}
+
+// keepPlaintextQuorum accepts an open Raft port where Kafka has a PLAINTEXT controller, in a cluster
+// that lets everybody in anyway. With logins or ACLs, that port would be the way around them.
+func (c *conversion) keepPlaintextQuorum() {
+	isOpen := c.loginCause == "" && !c.native.HasLogins()
+	if isOpen && len(c.peers) > 0 && !c.native.HasPeerChoice() && c.settings["peer_tls.cert"] == nil {
+		c.set("peer_secret", config.NoPeerSecret, votersProperty)
+	}
 }
 
 // securePeers protects the Raft port if Kafka protects replication or the quorum, since it carries both. With

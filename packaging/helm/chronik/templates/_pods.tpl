@@ -68,10 +68,3 @@ that did not exist yet when the chart was rendered.
 {{- list (and (include "chronik.peerSecret.isGenerated" .) (include "chronik.peerSecret.name" .)) (.Values.secrets).settings
   (and (.Values.secrets).values (print (include "chronik.fullname" .) "-values")) | compact | toJson -}}
 {{- end }}
-
-{{/* "true" if the image is known to have "cluster live" and "cluster can-stop", which came with 0.4.0, or nothing. */}}
-{{- define "chronik.imageHasProbes" -}}
-{{- $tag := .Values.image.tag | default "" | toString -}}
-{{- $ownImage := has $tag (list "" (.Chart.AppVersion | replace "+" "-")) -}}
-{{- if or $ownImage (regexMatch `^v?(0\.([4-9]|[1-9][0-9]+)|[1-9][0-9]?\.[0-9]+)\b` $tag) }}true{{ end -}}
-{{- end }}

@@ -19,15 +19,6 @@ ConfigMap kube-root-ca.crt, so it tells a missing cluster from a lookup that can
 {{- end }}
 
 {{/*
-"true" if the image is known to have the command "kubernetes", or nothing. A values file with image.tag may name an
-image that is older than the chart, unless it also has the value replicas, which came with that command.
-*/}}
-{{- define "chronik.imageIsCurrent" -}}
-{{- $ownImage := has (.Values.image.tag | default "") (list "" (.Chart.AppVersion | replace "+" "-")) -}}
-{{- if or $ownImage .Values.replicas (get (include "chronik.recorded" . | fromJson) "chronik/replicas") }}true{{ end -}}
-{{- end }}
-
-{{/*
 The events at which the scaling hook runs. Helm renders nothing for a rollback, so the hook always runs then. An
 upgrade skips it if the number stays, unless a remaining Job or an unready pod may stem from an interrupted scaling.
 */}}

@@ -7,7 +7,7 @@ and may change the service account of the pods.
 {{- $hasRack := or (include "chronik.settings" . | fromJson).rack (contains "\"CHRONIK_RACK\"" (toJson .Values)) -}}
 {{- if ne $source "auto" -}}
   {{- $source -}}
-{{- else if or $hasRack (not (include "chronik.imageIsCurrent" .)) -}}
+{{- else if $hasRack -}}
   none
 {{- else if include "chronik.isNew" . -}}
   node

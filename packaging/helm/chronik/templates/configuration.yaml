@@ -9,10 +9,8 @@ metadata:
     chronik/peer-secret: {{ . }}
     {{- end }}
     chronik/zones: {{ include "chronik.zones.source" . }}
-    {{- if include "chronik.imageIsCurrent" . }}
     chronik/replicas: {{ include "chronik.replicas" . | quote }}
     chronik/shrunk-at: {{ include "chronik.scaling.shrunkAt" . | quote }}
-    {{- end }}
 data:
   chronik.toml: |
     {{- with .Values.settings }}

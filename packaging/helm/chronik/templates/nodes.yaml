@@ -2,7 +2,6 @@
 {{- include "chronik.checkName" . -}}
 {{- include "chronik.checkSecurity" . -}}
 {{- $zones := include "chronik.zones.source" . -}}
-{{- $hasProbes := include "chronik.imageHasProbes" . -}}
 {{- $stopWait := .Values.stopWaitSeconds | default 3600 | int -}}
 {{- $furtherDisks := list -}}
 {{- range untilStep 2 (add1 (.Values.storage.disks | default 1) | int) 1 -}}
@@ -30,12 +29,8 @@ spec:
     metadata:
       labels: {{- merge (include "chronik.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        {{- if include "chronik.imageIsCurrent" . }}
         # Other settings restart the nodes. Other [[peers]] do not, since nodes learn of each other from the metadata.
         checksum/configuration: {{ print (.Values.settings | default "" | trim) (include "chronik.scaling.shrunkAt" .) | sha256sum | quote }}
-        {{- else }}
-        checksum/configuration: {{ include (print .Template.BasePath "/configuration.yaml") . | sha256sum }}
-        {{- end }}
         {{- with include "chronik.secrets.checksum" . }}
         checksum/secrets: {{ quote . }}
         {{- end }}
@@ -55,11 +50,7 @@ spec:
       {{- end }}
       {{- include "chronik.pod.common" . | nindent 6 }}
       # Time for preStop and limits.drain_time.
-      {{- if not $hasProbes }}
-      terminationGracePeriodSeconds: 120
-      {{- else }}
       terminationGracePeriodSeconds: {{ add $stopWait 60 }}
-      {{- end }}
       {{- with include "chronik.zones.affinity" . | fromJson }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -167,24 +158,16 @@ spec:
           # A command asks /healthz, since the HTTP listener may want a certificate, of which Kubernetes has none.
           # After a crash a node reads its log before it listens. That may take long on a slow disk.
           startupProbe:
-            {{- if $hasProbes }}
             exec:
               command: [/usr/bin/chronik-server, cluster, live]
-            {{- else }}
-            tcpSocket: {port: http}
-            {{- end }}
             periodSeconds: 2
             timeoutSeconds: 10
             failureThreshold: 1800
             terminationGracePeriodSeconds: 30
           # Two minutes of failures restart a node, so a pause of one minute does not.
           livenessProbe:
-            {{- if $hasProbes }}
             exec:
               command: [/usr/bin/chronik-server, cluster, live]
-            {{- else }}
-            tcpSocket: {port: http}
-            {{- end }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 12
@@ -200,11 +183,7 @@ spec:
             preStop:
               exec:
                 # Other replicas may be out of sync when this node is stopped: another machine may have failed.
-                {{- if $hasProbes }}
                 command: [/usr/bin/chronik-server, cluster, can-stop, --wait, {{ $stopWait }}s, --delay, 5s]
-                {{- else }}
-                command: [/usr/bin/chronik-server, cluster, ready, --healthy, --wait, 60s]
-                {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}

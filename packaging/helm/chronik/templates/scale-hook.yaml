@@ -1,4 +1,4 @@
-{{- if and (include "chronik.enabled" .) (include "chronik.imageIsCurrent" .) -}}
+{{- if include "chronik.enabled" . -}}
 {{- $extra := include "chronik.scaling.volumes" . | fromJson -}}
 # Announces new nodes, or drains and removes the last ones, before Helm changes the StatefulSet. The Job has the
 # configuration of the running release. That is optional, since Argo CD runs the hook before an installation too.
