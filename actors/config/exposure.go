@@ -15,8 +15,9 @@ func (c *Config) Exposures() []Problem {
 	var found problems
 	if c.Bind.Raft != "" && !IsLoopback(c.Bind.Raft) && !c.HasPeerChoice() {
 		found.add("", "peer_secret", fmt.Sprintf("is missing, so anybody who reaches the Raft port %s could act "+
-			"as a node. Give all nodes the same secret, as of `openssl rand -hex 32`, or [peer_tls]. A cluster that "+
-			`runs without one takes "SECRET none" on each node first. peer_secret = "none" accepts the risk`,
+			"as a node. Give all nodes the same secret, as of `openssl rand -hex 32`, or [peer_tls] without "+
+			`allow_plaintext. A cluster that runs without one takes "SECRET none" on each node first. `+
+			`peer_secret = "none" accepts the risk`,
 			c.Bind.Raft))
 	}
 	issuers := c.TokenIssuers()
@@ -39,5 +40,5 @@ func (c *Config) Exposures() []Problem {
 // HasPeerChoice reports whether the settings say how nodes authenticate each other, even if that is not at
 // all.
 func (c *Config) HasPeerChoice() bool {
-	return strings.TrimSpace(c.PeerSecret) != "" || c.PeerTLS.Cert != ""
+	return strings.TrimSpace(c.PeerSecret) != "" || c.PeerTLS.IsRequired()
 }

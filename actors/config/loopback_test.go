@@ -32,6 +32,10 @@ func TestANodeListensOnLoopbackUnlessAnotherHostIsNamed(t *testing.T) {
 		{peers("localhost", "b"), "", "0.0.0.0:1 0.0.0.0:8081 0.0.0.0:2 true"},
 		{peers("b", "b"), "CHRONIK_PEER_SECRET=none", "0.0.0.0:1 0.0.0.0:8081 0.0.0.0:2 false"},
 		{peers("b", "b") + "peer_tls = {cert = 'a', key = 'a', ca = 'a'}", "", "0.0.0.0:1 0.0.0.0:8081 0.0.0.0:2 false"},
+		{
+			peers("b", "b") + "peer_tls = {cert = 'a', key = 'a', ca = 'a', allow_plaintext = true}", "",
+			"0.0.0.0:1 0.0.0.0:8081 0.0.0.0:2 true",
+		},
 		{peers("localhost", "localhost") + "bind.raft = '0.0.0.0'", "", "127.0.0.1:1 127.0.0.1:8081 0.0.0.0:2 true"},
 		{peers("b", "b") + "enabled = false", "", "127.0.0.1:9092 127.0.0.1:8081  false"},
 		{joins + "'localhost'", "CHRONIK_BIND=0.0.0.0", "0.0.0.0:9092 0.0.0.0:8081 127.0.0.1:5004 false"},
