@@ -170,11 +170,17 @@ peers = [{ id = 1, kafka = "a.example", raft = "a.example" }, { id = 2, kafka = 
 }
 
 func TestInitFromKeepsTheSettingsOfARunningNode(t *testing.T) {
+	for _, secret := range []string{`peer_secret_file = "/only/on/the/node"`, `peer_secret = "none"`} {
+		checkInitFrom(t, secret)
+	}
+}
+
+func checkInitFrom(t *testing.T, secret string) {
 	f := newInitFolder(t)
 	open := filepath.Join(t.TempDir(), "open.toml")
 	f.check(os.WriteFile(open, []byte("\ufeff"+strings.ReplaceAll(`node_id = 4
 join = "a.example:5001"
-peer_secret_file = "/only/on/the/node"
+`+secret+`
 bind.raft = "inside.example:5001"
 advertise.kafka = "d.example:9092"
 registry.bind = "on"
