@@ -176,7 +176,7 @@ func (c *registryCluster) setConfigs(configs ...string) {
 
 func (c *registryCluster) createTopic(replicas int16) {
 	c.Helper()
-	c.succeed(c.admin.CreateTopic(c.ctx, 1, replicas, map[string]*string{"cleanup.policy": new("compact")}, registry.Topic))
+	c.succeed(c.admin.CreateTopic(c.ctx, 1, replicas, map[string]*string{"cleanup.policy": new("compact"), "deletion.protection": new("false")}, registry.Topic))
 }
 
 func (c *registryCluster) describeTopic() kadm.TopicDetail {
@@ -193,8 +193,17 @@ func (c *registryCluster) leaderAndOther() (leader, other *registryNode) {
 	return c.nodes[id-1], c.nodes[id%len(c.nodes)]
 }
 
+// liftGuard lets clients write to the topic, as another registry or an operator would.
+func (c *registryCluster) liftGuard() {
+	c.Helper()
+	c.setConfigs("deletion.protection=false")
+}
+
 func (c *registryCluster) produce(records ...*kgo.Record) {
 	c.Helper()
+	if c.describeTopic().Err == nil {
+		c.liftGuard()
+	}
 	c.must(c.kafka.ProduceSync(c.ctx, records...).FirstErr())
 }
 

@@ -61,8 +61,8 @@ func (a *Actor) findProblem() problem {
 	case log.readErr != nil:
 		return topicProblem("cannot be read (%v); if that lasts, %s", log.readErr, restore)
 	case log.oldest.reason != "":
-		return topicProblem("has an unreadable record at offset %d (%s); write a corrected record or a "+
-			"tombstone with its key", log.oldest.offset, log.oldest.reason)
+		return topicProblem("has an unreadable record at offset %d (%s); set deletion.protection=false, "+
+			"and write a corrected record or a tombstone with its key", log.oldest.offset, log.oldest.reason)
 	case !log.caughtUp || acceptedOrigin(a.topic) == a.origin():
 		return problem{}
 	case log.start > 0:

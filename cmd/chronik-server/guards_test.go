@@ -24,6 +24,9 @@ func TestTopicToolsLeaveTheSchemasAlone(t *testing.T) {
 	node := startNode(t, func(c *config.Config) { c.Registry.Bind = "127.0.0.1:0" })
 	sh := shell{t: t}.with("CHRONIK_SERVER=" + node.kafka)
 	sh.run(exitOK, "topic create orders")
+	for _, wrong := range []string{"", " cleanup.policy=compact -p 2"} {
+		sh.run(exitFailed, "topic create _schemas"+wrong, "belongs to the schema registry")
+	}
 	sh.run(exitOK, "schema add orders-value --type avro "+configFile(t, `"int"`))
 	for _, line := range []string{
 		"set * --partitions 3", "set * cleanup.policy=delete", "set * deletion.protection=false", "trim * --all --yes", "delete * --yes",
@@ -33,6 +36,9 @@ func TestTopicToolsLeaveTheSchemasAlone(t *testing.T) {
 	sh.run(exitOK, "topic set * segment.ms=1d", "_schemas: segment.ms is")
 	for _, line := range []string{"set _schemas -p 3", "set _schemas --reset cleanup.policy", "delete _schemas --yes"} {
 		sh.run(exitFailed, "topic "+line, systemtopics.Advice("_schemas"))
+	}
+	for _, record := range []string{`{"value":"a"}`, `{"key":"{\"keytype\":\"SCHEMA\",\"subject\":\"orders-value\",\"version\":1,\"magic\":1}","value":null}`} {
+		sh.run(exitFailed, "write _schemas --json "+configFile(t, record), systemtopics.Advice("_schemas"))
 	}
 	sh.run(exitFailed, "topic delete _* --yes", "only guarded topics match")
 	sh.run(exitOK, "schema add next-value --type avro "+configFile(t, `"long"`))

@@ -63,6 +63,54 @@ func errGuarded(guard *systemtopics.Topic, consequence string) error {
 		consequence, systemtopics.Advice(guard.Name))
 }
 
+// CheckWritable returns why no client may append to a topic, or nil. guard is the result of GuardOf.
+func CheckWritable(guard *systemtopics.Topic) error {
+	if guard == nil || guard.Disposable {
+		return nil
+	}
+	return errGuarded(guard, "clients cannot write to it")
+}
+
+// CheckNewSystemTopic refuses the request of a client for a topic that would be guarded at once, and is not
+// as its feature needs it. It could not be corrected later. layers are those of any broker.
+func CheckNewSystemTopic(
+	i *image.Image, layers kafkaconfig.Layers, r CreateTopic, isOn func(systemtopics.Feature) bool,
+) error {
+	if !systemtopics.Has(r.Name) || i.Topic(r.Name) != nil {
+		return nil
+	}
+	topic := &image.Topic{Name: r.Name, Configs: image.Configs{}}
+	for name, value := range r.Configs {
+		if value != nil {
+			topic.Configs[name] = *value
+		}
+	}
+	guard := GuardOf(i, topic, isOn)
+	if guard == nil || guard.Disposable {
+		return nil
+	}
+	partitions := int64(1)
+	if guard.Partitions != "" {
+		partitions = layers.BrokerInt(guard.Partitions)
+	}
+	given := int64(r.Partitions)
+	if len(r.Assignments) > 0 {
+		given = int64(len(r.Assignments))
+	} else if given == FromDefault {
+		given = layers.BrokerInt(kafkaconfig.NumPartitions)
+	}
+	// The configs are judged as a change of a topic that has the right policy, and no limits of its own.
+	fitting := image.Configs{kafkaconfig.CleanupPolicy: guard.Policy}
+	if given != partitions || enforceCompaction(r.Name, nil, topic.Configs) != nil ||
+		checkGuardedConfigs(guard, layers, fitting, topic.Configs) != nil {
+		return refuse(protocol.PolicyViolation, "Topic %s belongs to %s, and is created when it is needed. It "+
+			"must have a partition count of %d, %s=%s, and no lower limits than its guard allows. To create another "+
+			"one, give it %s=false.", r.Name, guard.Feature, partitions, kafkaconfig.CleanupPolicy, guard.Policy,
+			kafkaconfig.DeletionProtection)
+	}
+	return nil
+}
+
 // keepGuardedConfigs keeps the configs that the feature of a topic depends on through a request that
 // replaces all configs without naming them. guard may be nil.
 func keepGuardedConfigs(guard *systemtopics.Topic, has image.Configs, next map[string]string, r AlterConfig) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -164,6 +165,9 @@ func (b *planner) find(name string, described *image.Topic) (found *partition.To
 	}
 	if image.IsInternal(name) && b.client.ID != adminClient {
 		return nil, protocol.Errorf(protocol.InvalidTopicException, "cannot append to internal topic %s", name)
+	}
+	if described != nil && !image.IsInternal(name) {
+		return found, controller.CheckWritable(b.env.GuardOf(b.env.Image(), described))
 	}
 	return found, nil
 }

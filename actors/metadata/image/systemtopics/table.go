@@ -33,12 +33,15 @@ type Topic struct {
 	// Internal says that Metadata marks the topic as internal, and that clients cannot write to it. Imports
 	// and mirrors leave such topics out.
 	Internal bool
-	// Disposable says that the feature can begin anew without the topic, so the guard allows its deletion.
+	// Disposable says that the feature is a client, which can begin anew without the topic. The guard lets
+	// clients write to the topic and delete it.
 	Disposable bool
 	// Policy is the one cleanup.policy under which the topic keeps what its feature needs.
 	Policy string
 	// Floors are the values below which topic configs must not be lowered.
 	Floors map[string]int64
+	// Partitions is the broker config with the number of partitions. Without one, the topic has one partition.
+	Partitions string
 	// Factors are the broker configs of which the largest is the replication factor.
 	Factors []string
 }
@@ -61,11 +64,11 @@ var stateFloors = map[string]int64{maxMessageBytes: minMessageBytes}
 var All = [...]Topic{
 	{
 		Name: Offsets, Feature: Coordinators, Internal: true, Policy: compact, Floors: stateFloors,
-		Factors: []string{offsetsFactor},
+		Factors: []string{offsetsFactor}, Partitions: "offsets.topic.num.partitions",
 	},
 	{
 		Name: Transactions, Feature: Coordinators, Internal: true, Policy: compact, Floors: stateFloors,
-		Factors: []string{transactionsFactor},
+		Factors: []string{transactionsFactor}, Partitions: "transaction.state.log.num.partitions",
 	},
 	{Name: ShareState, Internal: true, Factors: []string{offsetsFactor}}, // That state is in the partitions.
 	{

@@ -44,7 +44,13 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 			return common.RejectedChange(topic.Topic, protocol.ClusterAuthorizationFailed,
 				"Creating a copy takes ClusterAction on the cluster.")
 		}
-		return common.Change{Name: topic.Topic, Request: newTopic(topic, body.ValidateOnly)}
+		wanted := newTopic(topic, body.ValidateOnly)
+		if current := env.Image(); !slices.ContainsFunc(topic.Configs, namesOriginal) {
+			if err := controller.CheckNewSystemTopic(current, env.Layers(current, nil), wanted, env.IsOn); err != nil {
+				return common.Change{Name: topic.Topic, Err: err, Done: true}
+			}
+		}
+		return common.Change{Name: topic.Topic, Request: wanted}
 	})
 	task.quota = chargeMutations(env, client, body.Version >= 6, task.Items)
 	return task
