@@ -77,7 +77,11 @@ func Changes(request kmsg.Request, response kmsg.Response) []Change {
 			c.add(one.ErrorCode, topicName(one.Topic))
 		}
 	case *kmsg.DeleteTopicsResponse:
+		validates := admintag.ValidatedDeletion(request.(*kmsg.DeleteTopicsRequest), 0) != nil
 		for _, one := range r.Topics {
+			if validates && one.ErrorCode == 0 { // No deletion follows a refusal, so that is the attempt.
+				continue
+			}
 			name := image.TopicID(one.TopicID).String()
 			if one.Topic != nil {
 				name = *one.Topic

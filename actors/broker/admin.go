@@ -38,6 +38,7 @@ func (r *resources) adminSpec() kit.Spec {
 		Kill:     r.report.Kill,
 		Recent:   r.options.Recent,
 		Change:   r.changer.Change,
+		Check:    r.changer.Check,
 		Plan:     r.changer.Plan,
 		Events:   r.eventReader().Read,
 		Node:     r.changer.Progress,

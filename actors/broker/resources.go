@@ -259,6 +259,7 @@ func (r *resources) env() *request.Env {
 			FetchMaxBytes:  int32(settings.Limits.FetchBytes),
 			Static:         staticConfigs(settings),
 			Access:         accessOf(&settings.Access),
+			ListenerUsers:  func() []string { return r.security.listenerUsers.Names() },
 		},
 		Log:           r.options.Log,
 		SetLogLevel:   r.options.SetLogLevel,

@@ -103,6 +103,7 @@ func Spec(options Options) (kit.Spec, error) {
 	}
 	cluster.AdmitReplicas, cluster.IsOn = options.AdmitReplicas, options.IsOn
 	planner = planner.In(cluster)
+	options.Current.planner.Store(planner)
 	if len(options.Configured) == 0 {
 		options.Configured = []int32{options.NodeID}
 	}

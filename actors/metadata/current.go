@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -19,6 +20,7 @@ type Current struct {
 	Addresses discovery.AddressCache
 
 	image      atomic.Pointer[image.Image]
+	planner    atomic.Pointer[controller.Planner]
 	controller atomic.Int32
 	caughtUp   atomic.Bool   // the image had everything that was committed before this process began
 	firstNew   atomic.Uint64 // the next Raft group at that time
@@ -38,6 +40,17 @@ func NewCurrent() *Current {
 
 // Image returns the newest image. Its version never decreases.
 func (c *Current) Image() *image.Image { return c.image.Load() }
+
+// Check returns the error with which the controller would refuse a request, if it has this node's image. It
+// returns nil while the image may be far behind.
+func (c *Current) Check(request any) error {
+	planner := c.planner.Load()
+	if planner == nil || !c.CaughtUp() {
+		return nil
+	}
+	_, err := planner.Plan(c.Image(), request)
+	return err
+}
 
 // Deleted reports whether the metadata log deleted a topic while this node was catching up after its
 // start. Any other topic that is missing in the image may just be unknown to this node.

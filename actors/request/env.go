@@ -109,6 +109,8 @@ type Settings struct {
 	Static map[string]string
 	// Access is the authorization configuration of this broker's own file. Env.Access returns the one in effect.
 	Access Access
+	// ListenerUsers names the users whose passwords are in the configuration of this broker. It may be nil.
+	ListenerUsers func() []string
 }
 
 // Access returns the authorization settings that are in effect now. The result must not be changed.

@@ -56,7 +56,6 @@ func TestALossOrAWeakeningAsksAtATerminal(t *testing.T) {
 		"acl allow * read orders":             "have not logged in",
 		"acl allow ann admin":                 "can change all ACLs",
 		"role add payments ANONYMOUS":         "has not logged in",
-		"cluster remove-node 2 --force":       "lost for good",
 		"disk give-up 1 /disk --force":        "lost for good",
 	} {
 		status, shown := atTerminal(t, sh, line, false)

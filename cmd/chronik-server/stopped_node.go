@@ -58,7 +58,7 @@ func changeDataDir(
 	}}
 	switch command {
 	case "recover":
-		if err := prompt.Review(line.Recover.Review()); err != nil {
+		if err := line.Recover.Consent(prompt.Ops()); err != nil {
 			return err
 		}
 		return line.Recover.Run(vfs.OS(), settings, out)

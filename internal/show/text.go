@@ -1,6 +1,7 @@
 package show
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"unicode"
@@ -74,4 +75,9 @@ func Cut(text string, columns int) string {
 		used, end = used+width, end+len(cluster)
 	}
 	return text[:end] + "…"
+}
+
+// Digest returns a short text that differs whenever the values do. They must hold no pointers.
+func Digest(values ...any) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%#v", values)))
 }

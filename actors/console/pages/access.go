@@ -7,12 +7,13 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/access"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 func addAccessPage() {
 	add(page{
 		name: "access", path: "/access", title: "Access", place: 6, show: showAccess,
-		does: map[string]action{"create": {do: createUser}},
+		does: map[string]action{"create": {change: createUser, direct: true, then: toNewUser}},
 	})
 }
 
@@ -146,28 +147,16 @@ func (v *pageRequest) passwordTyped() (string, error) {
 	return first, nil
 }
 
-func createUser(v *pageRequest) (flash, to string, err error) {
+func createUser(v *pageRequest) (ops.Change, error) {
 	password, err := v.passwordTyped()
-	if err != nil {
-		return "", "", err
-	}
-	name := strings.TrimSpace(v.form.Get("name"))
-	if name == "" || name == everybody || strings.HasPrefix(name, acl.GroupPrefix) {
-		return "", "", misuse("%q cannot be the name of a user.", name)
-	}
-	users, err := resultOf(v, (&access.ListUsers{}).Result)
-	if err != nil {
-		return "", "", err
-	}
-	if slices.ContainsFunc(users, func(user access.User) bool { return user.Name == name }) {
-		return "", "", misuse("There is a user %s already. The page of that user changes the password.", name)
-	}
-	if err := v.run(&access.SetUser{Name: name, Password: password}); err != nil {
-		return "", "", err
-	}
-	v.awaitMetadata(func() bool { return v.hasPassword(name) })
+	return &access.SetUser{Name: v.form.Get("name"), Password: password, New: true}, err
+}
+
+func toNewUser(v *pageRequest, change ops.Change) string {
 	if v.securityMode().NoRules {
-		return "User " + name + " was created and may do everything, like everybody.", personPath(name), nil
+		v.note("This user may do everything, like everybody.")
+	} else {
+		v.note("Say below what this user may do.")
 	}
-	return "User " + name + " was created. Say below what this user may do.", personPath(name), nil
+	return personPath(access.NameOf(acl.UserPrefix + change.(*access.SetUser).Name))
 }

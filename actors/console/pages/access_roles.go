@@ -7,7 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/access"
-	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 const rolesPath = "/access/roles"
@@ -15,7 +15,7 @@ const rolesPath = "/access/roles"
 func addRolesPage() {
 	add(page{
 		name: "access_roles", path: rolesPath, title: "Access", show: showRoles,
-		does: map[string]action{"join": {plan: planJoin, do: joinRole}},
+		does: map[string]action{"join": {change: joinRole, then: afterAccessChange}},
 	})
 }
 
@@ -53,7 +53,7 @@ func membershipOf(name, related string) access.Membership {
 
 // typedMembership returns the role and the users that the form names. A button beside a listed name sends it
 // in "related", percent-encoded so that it comes back exactly.
-func (v *pageRequest) typedMembership() (access.Membership, []acl.Member, error) {
+func (v *pageRequest) typedMembership() access.Membership {
 	membership := access.Membership{
 		Role: strings.TrimSpace(v.form.Get("role")), Users: linesIn(v.form.Get("users")),
 	}
@@ -66,116 +66,13 @@ func (v *pageRequest) typedMembership() (access.Membership, []acl.Member, error)
 	if related, err := url.QueryUnescape(v.form.Get("related")); err == nil && related != "" {
 		membership = membershipOf(v.value("user"), related)
 	}
-	if len(membership.Users) == 0 {
-		return membership, nil, misuse("No user is named.")
-	}
-	members, err := membership.Members()
-	return membership, members, err
+	return membership
 }
 
-// planMembership returns a plan that lists the ACLs of the role, and warns if the change locks somebody out.
-func (v *pageRequest) planMembership(change func(acl.Set, acl.Member) acl.Set) (*plan, []acl.Member, error) {
-	if err := v.requireAlter(); err != nil {
-		return nil, nil, err
-	}
-	_, members, err := v.typedMembership()
-	if err != nil {
-		return nil, nil, err
-	}
-	role := acl.GroupPrefix + members[0].Group
-	rules, err := resultOf(v, (&access.ListACLs{Who: role}).Result)
-	if err != nil {
-		return nil, nil, err
-	}
-	p := &plan{}
-	if p.listRules(rules); len(rules) == 0 {
-		p.Sentences = append(p.Sentences, "No ACL names this role.")
-	}
-	if slices.Contains(v.host.Env.Access().SuperUsers, role) {
-		p.Sentences = append(p.Sentences, "The members of this role are super users, who may do everything.")
-	}
-	after := v.host.Env.Image().ACLs()
-	for _, member := range members {
-		after = change(after, member)
-	}
-	p.warn(v.checkLockout(after, ""))
-	return p, members, nil
+func joinRole(v *pageRequest) (ops.Change, error) {
+	return &access.AddMembers{Membership: v.typedMembership()}, nil
 }
 
-// namesOf names the users of memberships in a sentence, or counts them if they are many.
-func namesOf(members []acl.Member) string {
-	if len(members) > fewMembers {
-		return show.Counted(len(members), "user", "users")
-	}
-	var names []string
-	for _, member := range members {
-		names = append(names, access.NameOf(member.Principal))
-	}
-	return strings.Join(names, ", ")
-}
-
-func planJoin(v *pageRequest) (*plan, error) {
-	p, members, err := v.planMembership(acl.Set.WithMember)
-	if err != nil {
-		return nil, err
-	}
-	p.Title, p.Button = "Add "+namesOf(members)+" to role "+members[0].Group+"?", "Add"
-	p.Sentences = append(p.Sentences, "What the role allows and denies counts for its members at once.")
-	unknown := slices.DeleteFunc(members, func(member acl.Member) bool {
-		name := strings.TrimPrefix(member.Principal, acl.UserPrefix)
-		return v.hasPassword(name) || slices.Contains(v.host.ListenerUsers, name)
-	})
-	if len(unknown) > 0 {
-		p.Sentences = append(p.Sentences, "There is no password for "+namesOf(unknown)+
-			". Check the spelling, unless the login is by certificate or token.")
-	}
-	return p, nil
-}
-
-func planLeave(v *pageRequest) (*plan, error) {
-	p, members, err := v.planMembership(acl.Set.WithoutMember)
-	if err != nil {
-		return nil, err
-	}
-	if !v.haveMembers(members, true) {
-		return nil, notFound("That was removed already.")
-	}
-	p.Title, p.Button = "Remove "+namesOf(members)+" from role "+members[0].Group+"?", "Remove"
-	p.Sentences = append(p.Sentences,
-		"What the role allows and denies stops counting, unless the OAuth token of the user names the role.")
-	return p, nil
-}
-
-func joinRole(v *pageRequest) (flash, to string, err error) {
-	membership, members, err := v.typedMembership()
-	if err == nil {
-		err = v.run(&access.AddMembers{Membership: membership})
-	}
-	if err != nil {
-		return "", "", err
-	}
-	v.awaitMetadata(func() bool { return v.haveMembers(members, true) })
-	if to = v.onward(); to == "" && v.path == rolesPath {
-		to = personPath(acl.GroupPrefix + members[0].Group)
-	}
-	return "Added " + namesOf(members) + " to role " + members[0].Group + ".", to, nil
-}
-
-func leaveRole(v *pageRequest) (flash, to string, err error) {
-	membership, members, err := v.typedMembership()
-	if err == nil {
-		err = v.run(&access.RemoveMembers{Membership: membership, Yes: true})
-	}
-	if err != nil {
-		return "", "", err
-	}
-	v.awaitMetadata(func() bool { return v.haveMembers(members, false) })
-	return "Removed " + namesOf(members) + " from role " + members[0].Group + ".", v.onward(), nil
-}
-
-// haveMembers reports whether this node's metadata has all of members (want is true) or none of them (want is
-// false).
-func (v *pageRequest) haveMembers(members []acl.Member, want bool) bool {
-	known := v.host.Env.Image().ACLs()
-	return !slices.ContainsFunc(members, func(member acl.Member) bool { return known.HasMember(member) != want })
+func leaveRole(v *pageRequest) (ops.Change, error) {
+	return &access.RemoveMembers{Membership: v.typedMembership()}, nil
 }

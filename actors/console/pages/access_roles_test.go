@@ -18,14 +18,14 @@ func TestRolesGetAndLoseMembers(t *testing.T) {
 		says := teller(t, admin, "/access/roles")
 		says("No user is named", "do", "join", "role", "ops")
 		says("cannot be a member", "do", "join", "role", "ops", "users", "*")
-		says("There is no password for "+hostile, join...)
+		says(`There is no user "`+hostile+`" yet`, join...)
 		kim.shows("/access/roles", 403)
-		says("Added kim, "+hostile+" to role ops.", "again", formOf(join...).Encode())
+		says("Added kim and "+hostile+" to role ops.", "again", formOf(join...).Encode())
 		kim.shows("/access/roles", 200, ">ops<", hostile, "everything on")
 
 		leave := func(name string) string { return formOf("do", "leave", "related", url.QueryEscape(name)).Encode() }
 		teller(t, admin, role)("Removed "+hostile+" from role ops.", "again", leave(hostile))
-		teller(t, admin, role)("removed already", "again", leave(hostile))
+		teller(t, admin, role)("no stored member", "again", leave(hostile))
 		teller(t, kim, "/access/users/kim")("You shut yourself out", "again", leave("Group:ops"))
 		teller(t, admin, "/access/users/kim")("Added kim to role pay.", "again", "do=join&role=pay")
 		teller(t, admin, "/access/users/kim")("Removed kim from role ops.", "again", leave("Group:ops"))

@@ -71,11 +71,11 @@ func TestAUserFromCreationToDeletion(t *testing.T) {
 		})
 		removal := formOf("do", "remove", "rules", lineKey(t, text, "topic orders"))
 		says("Remove this permission?", "do", "remove", "rules", removal.Get("rules"))
-		if text := says("It was removed.", "again", removal.Encode()); strings.Contains(text, "topic orders<") ||
+		if text := says("1 ACL removed.", "again", removal.Encode()); strings.Contains(text, "topic orders<") ||
 			!strings.Contains(text, "topics pay*") {
 			t.Errorf("got %s, want only the one line gone", text)
 		}
-		says("That was removed already.", "do", "remove", "rules", removal.Get("rules"))
+		says("There is no such ACL", "do", "remove", "rules", removal.Get("rules"))
 		says("has the new password", "do", "password", "password", other, "repeated", other)
 		c.browse(3).as(name, other)
 		says("Delete user "+name+"?", "do", "delete")
@@ -105,7 +105,7 @@ func TestWhoWouldShutThemselvesOutIsWarned(t *testing.T) {
 		otto(warning, "do", "delete")
 		otto(warning, "do", "rule", "may", "not", "what", "alter", "on", "cluster")
 		otto("Nothing was changed.", "again", formOf(removal...).Encode(), "word", "yes")
-		otto("It was removed.", "again", formOf(removal...).Encode(), "word", "shut out")
+		otto("1 ACL removed.", "again", formOf(removal...).Encode(), "word", "shut out")
 		if status, text := b.post("/access/users/otto", removal...); status != http.StatusForbidden {
 			t.Errorf("got %d %s, want that he may not any more", status, text)
 		}

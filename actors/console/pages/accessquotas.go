@@ -2,18 +2,17 @@ package pages
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 
 	"github.com/chronik-go/chronik/internal/adminclient/access"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 func addQuotasPage() {
 	add(page{
 		name: "accessquotas", path: "/access/quotas", title: "Quotas", show: showQuotas,
 		does: map[string]action{
-			"set":    {plan: planQuota, do: setQuota},
-			"delete": {plan: planQuotaDeletion, do: deleteQuota},
+			"set":    {change: setQuota, then: goTo("/access/quotas")},
+			"delete": {change: deleteQuota, then: goTo("/access/quotas")},
 		},
 	})
 }
@@ -119,22 +118,7 @@ func (v *pageRequest) quotaOf() ([]string, error) {
 	return words, nil
 }
 
-// quotaNow returns the quota that the form is about, nil if there is none.
-func (v *pageRequest) quotaNow() (*quotaShown, error) {
-	all, err := v.quotas()
-	if err != nil {
-		return nil, err
-	}
-	at := slices.IndexFunc(all, func(one quotaShown) bool {
-		return one.User == v.form.Get("user") && one.Client == v.form.Get("client") && one.IP == v.form.Get("ip")
-	})
-	if at < 0 {
-		return nil, nil
-	}
-	return &all[at], nil
-}
-
-func (v *pageRequest) quotaTyped() (*access.SetQuota, error) {
+func setQuota(v *pageRequest) (ops.Change, error) {
 	of, err := v.quotaOf()
 	return &access.SetQuota{
 		Of: of, Write: v.form.Get("write"), Read: v.form.Get("read"), CPU: v.form.Get("cpu"),
@@ -142,82 +126,7 @@ func (v *pageRequest) quotaTyped() (*access.SetQuota, error) {
 	}, err
 }
 
-func planQuota(v *pageRequest) (*plan, error) {
-	change, err := v.quotaTyped()
-	if err != nil {
-		return nil, err
-	}
-	says, err := change.Plan()
-	if err != nil {
-		return nil, typedQuota(err)
-	}
-	now, err := v.quotaNow()
-	if err != nil {
-		return nil, err
-	}
-	p := &plan{Title: "Set this quota?", Button: "Set", Sentences: []string{sentence(errorText(says)) + "."}}
-	if now != nil {
-		p.Sentences = append(p.Sentences, "Until now: "+limitsText(now.Limited())+".")
-	}
-	p.Sentences = append(p.Sentences, "Clients that exceed it are throttled.")
-	return p, nil
-}
-
-func limitsText(limits []access.Limit) string {
-	texts := make([]string, len(limits))
-	for i, one := range limits {
-		texts[i] = one.What + " " + one.Value
-	}
-	return strings.Join(texts, ", ")
-}
-
-// typedQuota words an error of a command line for the form.
-func typedQuota(err error) error {
-	text := strings.NewReplacer(
-		"nothing to limit: give --write, --read, --cpu, --changes or --connections", "Nothing was typed to limit.",
-		"--write:", "Produce:", "--read:", "Fetch:", "--cpu:", "Request time:", "--changes:", "Mutations:",
-		"--", "",
-	).Replace(err.Error())
-	return misuse("%s", text)
-}
-
-func setQuota(v *pageRequest) (flash, to string, err error) {
-	change, err := v.quotaTyped()
-	if err != nil {
-		return "", "", err
-	}
-	if err := v.run(change); err != nil {
-		return "", "", err
-	}
-	says, err := change.Plan()
-	v.awaitMetadata(func() bool { return true }) // the list may come from a node that hears of it a moment later
-	return sentence(errorText(says)) + ".", "/access/quotas", err
-}
-
-func planQuotaDeletion(v *pageRequest) (*plan, error) {
-	now, err := v.quotaNow()
-	switch {
-	case err != nil:
-		return nil, err
-	case now == nil:
-		return nil, notFound("There is no such quota any more.")
-	}
-	return &plan{
-		Title: "Delete the quota for " + now.For() + "?", Button: "Delete",
-		Sentences: []string{
-			"Until now: " + limitsText(now.Limited()) + ".", "Less specific quotas apply then, if there are any.",
-		},
-	}, nil
-}
-
-func deleteQuota(v *pageRequest) (flash, to string, err error) {
+func deleteQuota(v *pageRequest) (ops.Change, error) {
 	of, err := v.quotaOf()
-	if err != nil {
-		return "", "", err
-	}
-	if err := v.run(&access.DeleteQuota{Of: of, Yes: true}); err != nil {
-		return "", "", err
-	}
-	v.awaitMetadata(func() bool { return true })
-	return "The quota was deleted.", "/access/quotas", nil
+	return &access.DeleteQuota{Of: of}, err
 }

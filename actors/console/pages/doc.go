@@ -11,7 +11,8 @@
 //	sso.go           OIDC single sign-on; sso_state.go binds it to a browser
 //	sessions.go      login sessions
 //	client_pool.go   the users' Kafka clients
-//	page.go          pages, actions and their confirmation
+//	page.go          pages and their forms
+//	change.go        how a form becomes a change of the admin client, whose plan is confirmed and applied
 //	request.go       what a page can call: operations, a Kafka client, the admin API
 //	registry.go      requests to the schema registry; records_schema.go decodes and encodes records
 //	live.go          live updates with server-sent events

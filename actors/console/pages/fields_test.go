@@ -57,7 +57,7 @@ func TestFieldsAcceptWhatTheConsolePrints(t *testing.T) {
 			{"retention.bytes", "1.5 GiB", "1610612736 "},
 			{"retention.bytes", "1 048 576", "1048576 "},
 		} {
-			configs(" now.", "do", "set", "key", test.key, "value", test.typed)
+			configs(", was ", "do", "set", "key", test.key, "value", test.typed)
 			b.wantRows("/topics/orders/configs?q="+test.key, test.key+"|"+test.row)
 		}
 	})

@@ -30,7 +30,7 @@ func TestBeginningWithATimeShowsExactlyTheRecordsFromThenOn(t *testing.T) {
 				t.Errorf("%s does not say what its figures count: %s", path, text)
 			}
 		}
-		teller(t, b, "/topics/late/configs")(" now.", "do", "set", "key", "retention.ms", "value", "2w")
+		teller(t, b, "/topics/late/configs")(", was ", "do", "set", "key", "retention.ms", "value", "2w")
 		b.wantRows("/topics/late/configs?q=retention.ms", "retention.ms|1209600000 (14d 0h)|")
 		_, text := b.post("/topics/late/configs", "do", "set", "key", "retention.ms", "value", "soon")
 		if !strings.Contains(html.UnescapeString(text), `"soon" is not a time`) {

@@ -13,8 +13,8 @@ func addGroupPage() {
 	add(page{
 		name: "group", path: "/groups/{group}", every: 3 * time.Second, show: showGroup,
 		does: map[string]action{
-			"move":   {plan: planMove, do: moveGroup},
-			"delete": {plan: planGroupDeletion, do: deleteGroup},
+			"move":   {change: resetOffsets},
+			"delete": {change: deleteGroup, then: goTo("/groups")},
 		},
 	})
 }

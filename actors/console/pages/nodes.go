@@ -15,12 +15,12 @@ func addNodesPage() {
 	add(page{
 		name: "nodes", path: "/nodes", title: "Nodes", place: 5, every: 2 * time.Second, show: showNodes,
 		does: map[string]action{
-			"add":     {plan: planAddition, do: addNode},
-			"remove":  {plan: planRemoval, do: removeNode},
-			"balance": {plan: planBalance, do: balance},
-			"raise":   {plan: planAddReplicas, do: addReplicas},
+			"add":     {change: ofNode(addNode)},
+			"remove":  {change: ofNode(removeNode), then: afterRemoval},
+			"balance": {change: balance},
+			"raise":   {change: always(admin.AddReplicas{})},
 
-			"acknowledge": {do: acknowledgeLosses}, // The overview has its button.
+			"acknowledge": {change: acknowledgeLosses, direct: true, then: goTo("/")}, // The overview has its button.
 		},
 	})
 }

@@ -33,17 +33,14 @@ func TestANodeIsAnnouncedAndTakenBack(t *testing.T) {
 	})
 }
 
-// TestNoDataIsGivenUpByAccident: not for a node that answers, and not without the words for it.
+// TestNoDataIsGivenUpByAccident: not without the words for it, and a node that answers is pointed out.
 func TestNoDataIsGivenUpByAccident(t *testing.T) {
 	withoutLogins(t, func(t *testing.T, c *cluster) {
 		c.create("orders", 6)
-		b := c.browse(1)
-		status, text := b.post("/nodes", "do", "remove", "node", "3", "lost", "on")
-		if status != http.StatusBadRequest || !strings.Contains(text, "Node 3 answers") {
-			t.Errorf("got %d %s, want 400 and a sentence", status, text)
-		}
-		if _, text := b.post("/nodes", "do", "remove", "node", "3"); !strings.Contains(text, "Remove node 3?") ||
-			strings.Contains(text, "lost for good") {
+		says := teller(t, c.browse(1), "/nodes")
+		says("Node 3 answers", "do", "remove", "node", "3", "lost", "on")
+		says("That is not give up 3. Nothing was changed.", "again", "do=remove&node=3&lost=on")
+		if text := says("Remove node 3?", "do", "remove", "node", "3", "fewer", "on"); strings.Contains(text, "lost for good") {
 			t.Errorf("got %s, want a question without a loss", text)
 		}
 	})

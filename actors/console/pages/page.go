@@ -27,31 +27,6 @@ type page struct {
 	fallback string // the page for people who may not see this one; "": they are told so
 }
 
-// action is what a form does.
-type action struct {
-	// plan describes the effect, which the user must confirm. If plan is nil or returns nil, the action
-	// runs at once.
-	plan func(*pageRequest) (*plan, error)
-	// do performs the action. It returns a flash message and the redirect, which is "" for the page with the
-	// form.
-	do func(*pageRequest) (flash, to string, err error)
-}
-
-// plan is the content of a confirmation page.
-type plan struct {
-	Title     string   // a question: "Delete topic orders?"
-	Sentences []string // what will be, one each
-	Word      string   // what the user must type to confirm; "" if a click is enough
-	Button    string   // what the button says: "Delete"
-	Head      []string // of a table with each change, if there are many
-	Rows      [][]string
-	Texts     int // how many columns of it are text; those at their right are numbers
-	// Seen is a fingerprint of the state on which the plan is based. If it differs at the confirmation,
-	// because of a concurrent change or a form sent twice, the new plan is shown instead. It may be empty.
-	Seen string
-	Back string // where Cancel leads; "": to the same path without a query
-}
-
 // known are all pages, in the order of the navigation.
 var known []*page
 
@@ -124,49 +99,19 @@ func (s *site) handlePost(one *page) http.HandlerFunc {
 			v.fail(w, notFound("This page has no such form; load it again."))
 			return
 		}
-		if does.plan != nil && !v.agreed(w, one, does, agreed) {
-			return
-		}
-		flash, to, err := does.do(v)
+		flash, to, shown, err := v.perform(does, agreed)
 		if err != nil {
 			v.again(w, one, err)
+			return
+		}
+		if shown != nil {
+			v.ask(w, one, shown)
 			return
 		}
 		v.clientPool.renew(v.who)
 		setFlash(w, flash)
 		http.Redirect(w, r, cmp.Or(to, r.URL.RequestURI()), http.StatusSeeOther)
 	}
-}
-
-// agreed reports whether the user has confirmed the current plan. If not, it has written the confirmation
-// page or an error.
-func (v *pageRequest) agreed(w http.ResponseWriter, one *page, does action, clicked bool) bool {
-	planned, err := does.plan(v)
-	if err != nil {
-		v.again(w, one, err)
-		return false
-	}
-	if planned == nil {
-		return true
-	}
-	typed, changed := v.form.Get("word"), v.form.Has("seen") && v.form.Get("seen") != planned.Seen
-	if clicked && strings.TrimSpace(typed) == planned.Word && !changed {
-		return true
-	}
-	f := v.frame(one, planned)
-	f.Live = false // nothing moves the button
-	switch {
-	case clicked && changed:
-		f.Messages = append(f.Messages,
-			message{"bad", "Nothing was done: this is not as it was when you were asked."})
-	case clicked:
-		f.Messages = append(f.Messages, message{"bad", "That is not " + planned.Word + ". Nothing was changed."})
-	}
-	v.form.Del("word")
-	v.form.Set("seen", planned.Seen)
-	f.Again = v.form.Encode()
-	v.render(w, http.StatusOK, "plan", f)
-	return false
 }
 
 // again shows the page with an error above it, and what was typed in its forms.

@@ -1,7 +1,6 @@
 package pages
 
 import (
-	"strconv"
 	"sync"
 	"time"
 
@@ -13,15 +12,6 @@ type problem struct {
 	Text    string
 	Details []string  // These sentences name the consequences and give advice.
 	Since   time.Time // This is when the console of this node first showed the alarm.
-}
-
-func acknowledgeLosses(v *pageRequest) (flash, to string, err error) {
-	through, err := strconv.ParseUint(v.form.Get("through"), 10, 64)
-	if err != nil {
-		through = 0 // The admin API refuses that.
-	}
-	changed, err := v.change(admin.Acknowledge{Through: through})
-	return answered(changed), "/", err
 }
 
 // problemTracker records when each current alarm was first shown.

@@ -13,11 +13,11 @@ func addReconcilerPage() {
 	add(page{
 		name: "reconciler", path: "/plan", title: "Plan", place: 5, every: 3 * time.Second, show: showReconciler,
 		does: map[string]action{
-			"maintenance-on":  {plan: planMaintenance, do: setMaintenance(true)},
-			"maintenance-off": {do: setMaintenance(false)},
-			"cancel-removal":  {do: cancelRemoval},
-			"automatic-on":    {plan: planAutomaticOn, do: setAutomaticMoves(true)},
-			"automatic-off":   {plan: planAutomaticOff, do: setAutomaticMoves(false)},
+			"maintenance-on":  {change: ofNode(maintenance(true))},
+			"maintenance-off": {change: ofNode(maintenance(false)), direct: true},
+			"cancel-removal":  {change: ofNode(cancelRemoval), direct: true},
+			"automatic-on":    {change: always(admin.AutomaticMoves{On: new(true)})},
+			"automatic-off":   {change: always(admin.AutomaticMoves{On: new(false)})},
 		},
 	})
 }

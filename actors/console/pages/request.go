@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 	"github.com/chronik-go/chronik/internal/show"
 )
 
@@ -44,10 +44,7 @@ func (s *site) pageRequest(ctx context.Context, r *http.Request) *pageRequest {
 	}
 }
 
-// run runs an operation of the admin client and discards its output. The error can be shown to the user.
-func (v *pageRequest) run(operation ops.Operation) error { return v.inSession(operation.Run) }
-
-// resultOf is like run, for a method of an operation that returns a value.
+// resultOf calls a method of an operation of the admin client. The error can be shown to the user.
 func resultOf[T any](v *pageRequest, method func(*ops.Session) (T, error)) (result T, err error) {
 	err = v.inSession(func(s *ops.Session) error {
 		result, err = method(s)
@@ -63,12 +60,6 @@ func (v *pageRequest) inSession(work func(*ops.Session) error) error {
 	var extra []*kgo.Client
 	s := &ops.Session{
 		Context: v.ctx, Printer: show.NewPrinter(io.Discard, true, false), Notes: &notes,
-		Confirm: func(yes bool, _ string) error {
-			if yes {
-				return nil
-			}
-			return misuse("nothing was changed: this needs a confirmation")
-		},
 		Client: func(more ...kgo.Opt) (*kgo.Client, error) {
 			if len(more) == 0 {
 				return v.client()
@@ -132,27 +123,6 @@ func (v *pageRequest) summary() history.Summary {
 	return summary
 }
 
-// requireAlter returns an error unless the user has ALTER on the cluster.
-func (v *pageRequest) requireAlter() error {
-	client, err := v.client()
-	if err != nil {
-		return err
-	}
-	request := kmsg.NewPtrDescribeClusterRequest()
-	request.IncludeClusterAuthorizedOperations = true
-	answer, err := request.RequestWith(v.ctx, client)
-	if err == nil {
-		err = kerr.ErrorForCode(answer.ErrorCode)
-	}
-	if err != nil {
-		return err
-	}
-	if answer.ClusterAuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0 {
-		return fmt.Errorf("this takes the right to alter the cluster: %w", kerr.ClusterAuthorizationFailed)
-	}
-	return nil
-}
-
 // misuse is the error for what was typed in a form.
 func misuse(format string, values ...any) error { return ops.Misuse(format, values...) }
 
@@ -170,12 +140,12 @@ func statusOf(err error) int {
 	var missing *missingError
 	switch {
 	case errors.As(err, &missing), errors.Is(err, kerr.UnknownTopicOrPartition),
-		errors.Is(err, kerr.GroupIDNotFound), errors.Is(err, history.ErrNotFound),
-		registryStatus(err) == http.StatusNotFound:
+		errors.Is(err, kerr.GroupIDNotFound), errors.Is(err, transactions.ErrNotFound),
+		errors.Is(err, history.ErrNotFound), registryStatus(err) == http.StatusNotFound:
 		return http.StatusNotFound
 	case isForbidden(err):
 		return http.StatusForbidden
-	case ops.IsMisuse(err):
+	case ops.IsMisuse(err), errors.As(err, new(*refusedError)):
 		return http.StatusBadRequest
 	}
 	return http.StatusServiceUnavailable

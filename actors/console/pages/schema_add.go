@@ -1,7 +1,6 @@
 package pages
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -9,8 +8,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/schemas"
-	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
@@ -75,68 +74,16 @@ func showSchemaForm(v *pageRequest) (any, error) {
 	return form, nil
 }
 
-// planSchema shows the verdict of the registry. An incompatible schema leads back to the form.
-func planSchema(v *pageRequest) (*plan, error) {
-	if err := v.checkChangeableRegistry(); err != nil {
-		return nil, err
-	}
+func addSchema(v *pageRequest) (ops.Change, error) {
 	form := v.typedSchema()
-	check := &schemas.Check{Subject: form.Subject, Proposal: form.proposal(), AllowNew: true}
-	verdict, err := resultOf(v, check.Result)
-	if err != nil {
-		return nil, schemaFormError(err)
-	}
-	if !verdict.Compatible {
-		return nil, misuse("%v", verdict.Refusal())
-	}
-	p := &plan{
-		Title: "Add a version to " + form.Subject + "?", Button: "Add",
-		Seen: fmt.Sprint(verdict.NewSubject, verdict.Level),
-		Back: addSchemaPath + "?subject=" + url.QueryEscape(form.Subject),
-	}
-	switch {
-	case verdict.NewSubject:
-		p.Title = "Create the subject " + form.Subject + "?"
-		p.Sentences = []string{"The schema is valid. There is no such subject, so it becomes the first version."}
-	case verdict.Level == schema.None:
-		p.Sentences = []string{"The schema is valid. It was not compared with the subject, because the level is " +
-			"NONE: consumers may be unable to read its records."}
-	default:
-		level := cmp.Or(verdict.Level, "at its level")
-		p.Sentences = []string{fmt.Sprintf("The schema is compatible with the subject (%s).", level)}
-	}
-	p.Sentences = append(p.Sentences, "Producers that use the latest version will write with it.")
-	if !v.maySubject(acl.Write, form.Subject) {
-		p.Sentences = append(p.Sentences, "You cannot add it: that takes the permission WRITE on the subject.")
-	}
-	return p, nil
+	return &schemas.Add{Subject: form.Subject, Proposal: form.proposal()}, v.checkChangeableRegistry()
 }
 
-// schemaFormError words an error of the schema commands for the form.
-func schemaFormError(err error) error {
-	switch registryStatus(err) {
-	case 0, http.StatusConflict, http.StatusUnprocessableEntity:
-		text := strings.NewReplacer(
-			"give --type avro, protobuf or json", "choose its format", "; schema list shows the subjects", "",
-			"--reference NAME=SUBJECT names", "a line NAME=SUBJECT under References names",
-		).Replace(err.Error())
-		if text != err.Error() || registryStatus(err) != 0 {
-			return misuse("%s", text)
-		}
-	}
-	return err
+func toAddedSchema(_ *pageRequest, change ops.Change) string {
+	added := change.(*schemas.Add).Added
+	return fmt.Sprintf("/schemas/subjects/%s?version=%d", url.PathEscape(added.Subject), added.Version)
 }
 
-func addSchema(v *pageRequest) (flash, to string, err error) {
-	form := v.typedSchema()
-	added, err := resultOf(v, (&schemas.Add{Subject: form.Subject, Proposal: form.proposal()}).Result)
-	if err != nil {
-		return "", "", schemaFormError(err)
-	}
-	flash = fmt.Sprintf("The schema was added as version %d, with ID %d.", added.Version, added.ID)
-	if !added.Created {
-		flash = fmt.Sprintf("The schema is version %d already. Nothing was changed.", added.Version)
-	}
-	to = fmt.Sprintf("/schemas/subjects/%s?version=%d", url.PathEscape(form.Subject), added.Version)
-	return flash, to, nil
+func toSchemaForm(v *pageRequest) string {
+	return addSchemaPath + "?subject=" + url.QueryEscape(v.typedSchema().Subject)
 }

@@ -45,6 +45,10 @@ func TestASchemaIsAddedAfterItsVerdict(t *testing.T) {
 		}
 		admin.post("/access/users/bob", "again", "do=rule&what=write-subjects&on=address")
 		teller(t, bob, "/schemas/add")("was added as version 2", confirmed(optional)...)
-		says("is version 2 already", confirmed(optional)...)
+		says("is already version 2", confirmed(optional)...)
+		// As with the command, a version can be added again although it does not fit the later ones.
+		says("was added as version 1", confirmed(form("grown", `,{"name":"zip","type":"int"}`))...)
+		says("was added as version 2", confirmed(form("grown", ""))...)
+		says("is already version 1", confirmed(form("grown", `,{"name":"zip","type":"int"}`))...)
 	})
 }

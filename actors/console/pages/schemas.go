@@ -20,7 +20,7 @@ func addSchemaPages() {
 	add(page{name: "schema_id", path: "/schemas/ids/{id}", show: showSchemaID})
 	add(page{
 		name: "schema_add", path: addSchemaPath, title: "Add a schema", show: showSchemaForm,
-		does: map[string]action{"add": {plan: planSchema, do: addSchema}},
+		does: map[string]action{"add": {change: addSchema, then: toAddedSchema, back: toSchemaForm}},
 	})
 }
 

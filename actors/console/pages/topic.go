@@ -23,9 +23,9 @@ const (
 func addTopicPage() {
 	const path, every = "/topics/{topic}", 3 * time.Second
 	changes := map[string]action{
-		"set":        {plan: planConfig, do: setConfig},
-		"partitions": {plan: planPartitions, do: addPartitions},
-		"delete":     {plan: planDeletion, do: deleteTopic},
+		"set":        {change: setConfig, direct: true},
+		"partitions": {change: addPartitions},
+		"delete":     {change: deleteTopic, then: toRemainingTopics},
 	}
 	add(page{name: "topic", path: path, every: every, show: showTopic, does: changes})
 	add(page{name: "groups", path: path + groupsTab, every: every, show: showTopicGroups})

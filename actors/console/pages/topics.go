@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +19,7 @@ import (
 func addTopicsPage() {
 	add(page{
 		name: "topics", path: "/topics", title: "Topics", place: 2, every: 5 * time.Second, show: showTopics,
-		does: map[string]action{"create": {do: createTopic}},
+		does: map[string]action{"create": {change: createTopic, direct: true, then: toNewTopic}},
 	})
 }
 
@@ -173,31 +172,6 @@ func topicRowOf(topic *kmsg.MetadataResponseTopic) topicRow {
 		}
 	}
 	return topicRow{Summary: row}
-}
-
-func createTopic(v *pageRequest) (flash, to string, err error) {
-	name := strings.TrimSpace(v.form.Get("name"))
-	if err := checkTopic(name); err != nil {
-		return "", "", err
-	}
-	partitions, err1 := v.partitionCount()
-	replicas, err2 := numberField("Replication factor", v.form.Get("copies"), 1, math.MaxInt16)
-	if err := cmp.Or(err1, err2); err != nil {
-		return "", "", err
-	}
-	words := []string{name}
-	for line := range strings.Lines(v.form.Get("configs")) {
-		if line = strings.TrimSpace(line); line != "" && !strings.Contains(line, "=") {
-			return "", "", misuse("%q is no config: write one a line, such as retention.ms=7d", line)
-		} else if line != "" {
-			words = append(words, line)
-		}
-	}
-	create := &topics.Create{Words: words, Partitions: int32(partitions), Replicas: int16(replicas)}
-	if err := v.run(create); err != nil {
-		return "", "", err
-	}
-	return "Topic " + name + " was created.", "/topics/" + name, nil
 }
 
 // checkTopic refuses what cannot be the name of a topic: commands would take it for a pattern or a config.

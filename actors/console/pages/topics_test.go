@@ -26,14 +26,14 @@ func TestATopicFromCreationToDeletion(t *testing.T) {
 		says("Topic lamps was created.")(b.post("/topics", "do", "create", "name", "lamps", "partitions", "2", "copies",
 			"3", "configs", "retention.ms=7d\n"))
 		says("604800000 (7d 0h)")(b.get(at))
-		says("retention.ms is 1h now.")(b.post(at, "do", "set", "key", "retention.ms", "value", "1h"))
+		says("retention.ms is 3600000 (1h 0m), was 604800000")(b.post(at, "do", "set", "key", "retention.ms", "value", "1h"))
 		says("loses each record once it is older than 7 ms")(b.post(at, "do", "set", "key", "retention.ms", "value", "7"))
 		lowering := formOf("do", "set", "key", "retention.ms", "value", "7").Encode()
 		says("Nothing was changed.")(b.post(at, "again", lowering))
-		says("retention.ms is 7 now.")(b.post(at, "again", lowering, "word", "lamps"))
+		says("retention.ms is 7, was")(b.post(at, "again", lowering, "word", "lamps"))
 		says("nonsense")(b.post(at, "do", "set", "key", "nonsense", "value", "1"))
 		says("Add 2 partitions to lamps?")(b.post(at, "do", "partitions", "partitions", "4"))
-		says("There are 4 partitions now.")(b.post(at, "again", formOf("do", "partitions", "partitions", "4").Encode()))
+		says("lamps has 4 partitions, had 2")(b.post(at, "again", formOf("do", "partitions", "partitions", "4").Encode()))
 		says("cannot become fewer")(b.post(at, "do", "partitions", "partitions", "1"))
 
 		deletion := formOf("do", "delete").Encode()

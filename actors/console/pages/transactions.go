@@ -1,15 +1,15 @@
 package pages
 
 import (
-	"errors"
+	"cmp"
 	"math"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
-	"github.com/chronik-go/chronik/internal/show"
 )
 
 func addTransactionPages() {
@@ -20,7 +20,9 @@ func addTransactionPages() {
 	})
 	add(page{
 		name: "transaction", path: "/transactions/show", every: every, show: showTransaction,
-		does: map[string]action{"abort": {plan: planAbort, do: abortTransaction}},
+		does: map[string]action{
+			"abort": {change: abortTransaction, then: goTo("/transactions"), back: toTransaction},
+		},
 	})
 }
 
@@ -111,7 +113,7 @@ func showTransaction(v *pageRequest) (any, error) {
 	}
 	found, err := resultOf(v, query.Result)
 	if err != nil {
-		return nil, missingTransaction(err)
+		return nil, err
 	}
 	if found.Incomplete != nil {
 		v.note(sentence(found.Incomplete))
@@ -134,53 +136,10 @@ func showTransaction(v *pageRequest) (any, error) {
 	return shown, nil
 }
 
-// missingTransaction gives the error for a transaction that was not found its HTTP status.
-func missingTransaction(err error) error {
-	if errors.Is(err, transactions.ErrNotFound) {
-		return notFound("%s", sentence(err))
-	}
-	return err
-}
-
-func (v *pageRequest) abort() (*transactions.Abort, error) {
+func abortTransaction(v *pageRequest) (ops.Change, error) {
 	query, err := v.transactionQuery()
+	v.title = cmp.Or(query.ID, "Producer "+v.query.Get("producer"))
 	return &transactions.Abort{Show: query, Hanging: v.form.Has("hanging")}, err
 }
 
-func planAbort(v *pageRequest) (*plan, error) {
-	abort, err := v.abort()
-	if err != nil {
-		return nil, err
-	}
-	t, err := resultOf(v, abort.Plan)
-	if err != nil {
-		return nil, missingTransaction(err)
-	}
-	v.title = t.Title()
-	p := &plan{
-		Title: "Abort the transaction of " + t.Title() + "?", Button: "Abort", Word: "abort",
-		Sentences: append([]string{"It is the " + t.Phrase() + "."}, t.Consequences()...),
-		Head:      []string{"Topic", "Partition", "Holds back"}, Texts: 1,
-		Seen: t.Fingerprint(), Back: transactionLink(t),
-	}
-	for _, partition := range t.Partitions[:min(len(t.Partitions), rowsOfPage)] {
-		held := number(partition.HeldBack(), whole)
-		p.Rows = append(p.Rows, []string{partition.Topic, strconv.Itoa(int(partition.Partition)), held})
-	}
-	if rest := len(t.Partitions) - len(p.Rows); rest > 0 {
-		p.Sentences = append(p.Sentences, "The table lacks "+show.Counted(rest, "partition", "partitions")+".")
-	}
-	return p, nil
-}
-
-func abortTransaction(v *pageRequest) (flash, to string, err error) {
-	abort, err := v.abort()
-	if err != nil {
-		return "", "", err
-	}
-	abort.Seen, abort.Yes = v.form.Get("seen"), true
-	if err := v.run(abort); err != nil {
-		return "", "", err
-	}
-	return strings.Join(append([]string{"The transaction was aborted."}, v.notes...), " "), "/transactions", nil
-}
+func toTransaction(v *pageRequest) string { return v.path + "?" + v.query.Encode() }

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 func addActorPage() {
 	add(page{
 		name: "tree_actor", path: "/tree/{node}/{actor...}", every: time.Second, show: showActor,
 		does: map[string]action{
-			"fail":   {plan: planFailure, do: makeFail},
+			"fail":   {change: makeFail},
 			"disarm": {do: disarm},
 		},
 	})
@@ -121,53 +122,47 @@ var failures = map[string]struct {
 	},
 }
 
-// planFailure says what the source of the actor says about its failure.
-func planFailure(v *pageRequest) (*plan, error) {
-	if _, known := failures[v.form.Get("how")]; !known {
-		return nil, misuse("%q is no way to fail", v.form.Get("how"))
-	}
+func makeFail(v *pageRequest) (ops.Change, error) {
+	return ops.ChangeFunc(func(*ops.Session) (*ops.Plan, error) { return v.planFailure() }), nil
+}
+
+func (v *pageRequest) planFailure() (*ops.Plan, error) {
 	shown, err := v.actor()
-	if err != nil {
+	how, known := failures[v.form.Get("how")]
+	switch {
+	case err != nil:
 		return nil, err
+	case !known:
+		return nil, misuse("%q is no way to fail", v.form.Get("how"))
+	case !v.host.Tests:
+		return nil, misuse("actors fail on purpose only where admin.faults is true, which is for tests")
+	case shown.Node != v.host.NodeID:
+		return nil, misuse("open the console of node %d: a node makes only its own actors fail", shown.Node)
 	}
-	p := &plan{
-		Title: "Make " + shown.Name + " fail?", Button: "Make it fail",
-		Sentences: []string{failures[v.form.Get("how")].flash},
+	p := &ops.Plan{
+		Question: "Make " + shown.Name + " fail?", Verb: "Make it fail", Facts: []string{how.flash},
+		Done: how.flash,
+	}
+	p.Send = func() error {
+		fault := how.Fault
+		fault.Path = shown.Path
+		_, err := v.node(shown.Node).Do(v.ctx, http.MethodPost, faultsPath, fault)
+		return err
 	}
 	if v.form.Get("how") == "stall" {
-		p.Title, p.Button = "Have "+shown.Name+" stand still?", "Have it stand still"
-		p.Sentences = append(p.Sentences, "For "+lengthText(stallTime.Seconds())+", with all that waits for it.")
+		p.Question, p.Verb = "Have "+shown.Name+" stand still?", "Have it stand still"
+		p.Facts = append(p.Facts, "For "+lengthText(stallTime.Seconds())+", with all that waits for it.")
 		return p, nil
 	}
 	for _, key := range []string{"On panic", "Loses"} {
 		if text := shown.Card.Line(key); text != "" {
-			p.Sentences = append(p.Sentences, key+": "+text+".")
+			p.Facts = append(p.Facts, key+": "+text+".")
 		}
 	}
 	if strings.Contains(shown.Card.Line("On panic"), "the node stops") {
 		p.Word = shown.Name
 	}
 	return p, nil
-}
-
-func makeFail(v *pageRequest) (flash, to string, err error) {
-	shown, err := v.actor()
-	if err != nil {
-		return "", "", err
-	}
-	how, known := failures[v.form.Get("how")]
-	switch {
-	case !known:
-		return "", "", misuse("%q is no way to fail", v.form.Get("how"))
-	case !v.host.Tests:
-		return "", "", misuse("actors fail on purpose only where admin.faults is true, which is for tests")
-	case shown.Node != v.host.NodeID:
-		return "", "", misuse("open the console of node %d: a node makes only its own actors fail", shown.Node)
-	}
-	fault := how.Fault
-	fault.Path = shown.Path
-	_, err = v.node(shown.Node).Do(v.ctx, http.MethodPost, faultsPath, fault)
-	return how.flash, "", err
 }
 
 func disarm(v *pageRequest) (flash, to string, err error) {

@@ -28,7 +28,7 @@ var actions = []Route{
 	action(Rebalance{}, alterCluster, "`cluster rebalance`"),
 	action(Rebalance{KeepManual: true}, alterCluster, "`cluster rebalance --keep-manual`"),
 	action(AddReplicas{}, alterCluster, "`cluster add-replicas`"),
-	route("POST "+addToTopicsPath, alterCluster, addToTopics, "`cluster add-replicas TOPIC`").when(hasChanges),
+	changeRoute(addToTopicsPath, readAddToTopics, alterCluster, "`cluster add-replicas TOPIC`"),
 	action(Bootstrap{}, alterCluster, "`cluster bootstrap`").forBootstrap(),
 }
 
@@ -47,6 +47,7 @@ func (m AddNode) Action() Action {
 		Path: "/admin/add-node", Audit: audited("AddNode", brokerResource(m.ID)),
 		Request: controller.ExpectBroker{ID: m.ID, Raft: m.Raft, Kafka: m.Kafka},
 		invalid: m.check(), node: &m.ID, done: fmt.Sprintf("node %d may join; start it", m.ID),
+		Preview: m.preview(),
 	}
 }
 
@@ -99,6 +100,7 @@ func (m RemoveNode) Action() Action {
 		Path: "/admin/remove-node", Audit: audited("RemoveNode", brokerResource(m.ID)), Request: drain,
 		invalid: cmp.Or(errorIf(m.SilenceMs < 0, "silence_ms: is negative"), checkID(m.ID)),
 		node:    &m.ID, done: fmt.Sprintf("node %d has left", m.ID), perform: m.perform,
+		Preview: m.preview(drain.ForceAfter), observe: m.observe,
 	}
 }
 
@@ -132,7 +134,8 @@ func (m CancelRemoval) Action() Action {
 	return Action{
 		Path: "/admin/cancel-removal", Audit: audited("CancelRemoval", brokerResource(m.ID)),
 		Request: controller.CancelDrain{Broker: m.ID}, invalid: checkID(m.ID), node: &m.ID,
-		done: fmt.Sprintf("node %d is not being removed now; replicas that have moved are not moved back", m.ID),
+		done:    fmt.Sprintf("node %d is not being removed now; replicas that have moved are not moved back", m.ID),
+		Preview: Preview{Question: fmt.Sprintf("Keep node %d?", m.ID), Verb: "Keep"},
 	}
 }
 
@@ -155,15 +158,20 @@ func (m Maintenance) Action() Action {
 		Request: controller.SetMaintenance{Broker: id, On: on},
 		invalid: errors.Join(checkID(id), checkSwitch(m.On)),
 		node:    m.ID, done: fmt.Sprintf(done, id), perform: m.perform,
+		Preview: m.preview(), observe: m.observe,
 	}
 }
 
-// perform fills in the node that is asked.
 func (m Maintenance) perform(o *Options, r *http.Request) (int, Changed) {
+	return o.perform(r, m.on(o))
+}
+
+// on fills in the node that is asked.
+func (m Maintenance) on(o *Options) Maintenance {
 	if m.ID == nil {
 		m.ID = new(o.Status().NodeID)
 	}
-	return o.perform(r, m)
+	return m
 }
 
 // AutomaticMoves allows or forbids the moves that nobody has asked for.
@@ -181,7 +189,7 @@ func (m AutomaticMoves) Action() Action {
 	}
 	return Action{
 		Path: "/admin/automatic-moves", Audit: audited(name), Request: controller.SetAutomaticMoves{On: on},
-		Standalone: true, invalid: checkSwitch(m.On), done: done,
+		Standalone: true, invalid: checkSwitch(m.On), done: done, Preview: m.preview(), observe: m.observe,
 	}
 }
 
@@ -198,7 +206,8 @@ func (m Acknowledge) Action() Action {
 		Request: controller.AcknowledgeLosses(m.Through), Standalone: true,
 		invalid: errorIf(m.Through == 0,
 			"through: is missing; it is the id of a report in the losses of /admin/status"),
-		done: fmt.Sprintf("the reports of loss up to %d are acknowledged", m.Through),
+		done:    fmt.Sprintf("the reports of loss up to %d are acknowledged", m.Through),
+		Preview: Preview{Question: "Acknowledge the reports of loss?", Verb: "Acknowledge"},
 	}
 }
 
@@ -215,6 +224,7 @@ func (m GiveUpDisk) Action() Action {
 		Path: "/admin/disks/give-up", Audit: audited("GiveUpDisk", "DISK:"+m.Dir), Standalone: true,
 		invalid: errorIf(m.Dir == "", "dir: is missing; it is an entry of data_dirs, or a failed shard"),
 		done:    "the replicas of " + m.Dir + " are given up, and start anew on other disks",
+		Preview: m.preview(),
 	}
 }
 
@@ -231,6 +241,7 @@ func (m Rebalance) Action() Action {
 		Path: "/admin/rebalance/keep-manual", Audit: audited("Rebalance"), Standalone: true,
 		Request:     controller.Rebalance{KeepManual: m.KeepManual},
 		ignoresBody: true, done: "replicas are being spread over the nodes",
+		Preview: Preview{Question: "Balance the nodes?", Verb: "Balance"}, observe: m.observe,
 	}
 	if !m.KeepManual {
 		action.Path, action.perform = "/admin/rebalance", m.releaseManual
@@ -263,6 +274,7 @@ func (m AddReplicas) Action() Action {
 	action := Action{
 		Path: addToTopicsPath, Audit: audited("RaiseCopies", resources("TOPIC:", m.Topics)...),
 		Request: controller.AddReplicas{Topics: m.Topics}, done: "partitions are getting their missing replicas",
+		Preview: Preview{Question: "Add the missing replicas?", Verb: "Add replicas"}, observe: m.observe,
 	}
 	if len(m.Topics) == 0 {
 		action.Path, action.ignoresBody = "/admin/raise-copies", true
@@ -270,16 +282,16 @@ func (m AddReplicas) Action() Action {
 	return action
 }
 
-// addToTopics refuses a request without topics, which would mean all of them.
-func addToTopics(o *Options, w http.ResponseWriter, r *http.Request) {
+// readAddToTopics refuses a request without topics, which would mean all of them.
+func readAddToTopics(w http.ResponseWriter, r *http.Request) (Change, bool) {
 	var request AddReplicas
-	switch {
-	case !read(w, r, &request):
-	case len(request.Topics) == 0:
-		writeJSON(w, http.StatusBadRequest, Changed{Message: "topics: names no topic"})
-	default:
-		o.answer(w, r, request)
+	if !read(w, r, &request) {
+		return nil, false
 	}
+	if len(request.Topics) == 0 {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: "topics: names no topic"})
+	}
+	return request, len(request.Topics) > 0
 }
 
 // Bootstrap bootstraps a cluster without some of the configured initial voters, for which the other nodes
@@ -294,7 +306,8 @@ func (m Bootstrap) Action() Action {
 		Path: "/admin/found", Audit: audited("Found"),
 		invalid: errorIf(len(m.Without) == 0,
 			"without: names no node; a cluster whose nodes are all present bootstraps itself"),
-		done: "a cluster is being bootstrapped without " + strings.Trim(fmt.Sprint(m.Without), "[]"),
+		done:    "a cluster is being bootstrapped without " + strings.Trim(fmt.Sprint(m.Without), "[]"),
+		Preview: Preview{Question: "Bootstrap the cluster without these nodes?", Verb: "Bootstrap"},
 	}
 }
 

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"reflect"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 type actionExample struct {
@@ -90,5 +92,44 @@ func TestAnEmptyListOfTopicsDoesNotMeanAllTopics(t *testing.T) {
 		if w := post(Routes(o), "/admin/add-replicas", body); w.Code != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
+	}
+}
+
+func TestEveryActionHasAPreviewThatChangesNothing(t *testing.T) {
+	for _, example := range actionExamples {
+		o := options()
+		o.Change = func(_ context.Context, change Change) error { t.Errorf("got %+v", change); return nil }
+		body, _ := json.Marshal(example.change)
+		var preview Preview
+		w := post(Routes(o), example.change.Action().PreviewPath(), string(body))
+		if err := json.Unmarshal(w.Body.Bytes(), &preview); err != nil || preview.Question == "" || preview.State == "" {
+			t.Errorf("%T %s: got %d %s", example.change, body, w.Code, w.Body)
+		}
+		o.Check = func(Change) error { return protocol.Errorf(protocol.InvalidRequest, "Not so.") }
+		w = post(Routes(o), example.change.Action().PreviewPath(), string(body))
+		if w.Code != http.StatusConflict || !strings.Contains(w.Body.String(), `"Not so."`) {
+			t.Errorf("%T %s: got %d %s, want the reason without its code", example.change, body, w.Code, w.Body)
+		}
+	}
+}
+
+func TestAChangeIsRefusedIfItsPreviewIsOutdated(t *testing.T) {
+	var obstacle error
+	changes := 0
+	o := options()
+	o.Change = func(context.Context, Change) error { changes++; return nil }
+	o.CanStop = func(context.Context, StopQuery) error { return obstacle }
+	const body = `{"on": true}`
+	var preview Preview
+	if err := json.Unmarshal(post(Routes(o), "/admin/preview/maintenance", body).Body.Bytes(), &preview); err != nil {
+		t.Fatal(err)
+	}
+	path := "/admin/maintenance?state=" + preview.State
+	if w := post(Routes(o), path, body); w.Code != http.StatusOK {
+		t.Errorf("the same state: got %d %s", w.Code, w.Body)
+	}
+	obstacle = errors.New("node 3 is down or hangs")
+	if w := post(Routes(o), path, body); w.Code != http.StatusPreconditionFailed || changes != 1 {
+		t.Errorf("another state: got %d %s and %d changes", w.Code, w.Body, changes)
 	}
 }

@@ -57,6 +57,8 @@ type Options struct {
 	// responsible. It returns ErrUnderWay if the change continues in the background, or the reason why it is
 	// not possible. The same change may be requested again. If Change is nil, its routes are not served.
 	Change func(ctx context.Context, change Change) error
+	// Check returns why Change would refuse a change. It may be nil.
+	Check func(Change) error
 	// Settings, ChangeSetting and Expiring serve /admin/settings. They are all nil, or none is.
 	Settings      func() (ClusterSettings, error)
 	ChangeSetting func(context.Context, ChangeSetting, CallerAccess) (SettingChanged, error)

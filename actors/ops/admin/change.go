@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // Bounds of one change.
@@ -29,11 +31,15 @@ type Action struct {
 	// Standalone lets a node without a peer listener take the change: it can lose data too, and may have
 	// several disks.
 	Standalone bool
+	// Preview has what can be said of the change without a look at the cluster.
+	Preview Preview
 
 	invalid     error  // what is wrong with the body; the response is then 400, and nothing is done or audited
 	done        string // the message of the response after a success
 	node        *int32 // the node that every response names; may be nil
 	ignoresBody bool   // the route takes any body, or none
+	// observe, which may be nil, adds to the preview what depends on the state of the cluster.
+	observe func(*Options, *http.Request, *Preview)
 	// perform, which may be nil, is called in place of Options.perform, to add what only the node knows.
 	perform func(*Options, *http.Request) (int, Changed)
 }
@@ -58,12 +64,25 @@ type Changed struct {
 // the keys that the body lacks. It must hold no pointer, slice or map, since requests would share that.
 func action[C Change](blank C, needs Permission, summary string) Route {
 	declared := blank.Action()
-	handler := func(o *Options, w http.ResponseWriter, r *http.Request) {
-		if change := blank; declared.ignoresBody || read(w, r, &change) {
+	decode := func(w http.ResponseWriter, r *http.Request) (Change, bool) {
+		change := blank
+		isValid := declared.ignoresBody || read(w, r, &change)
+		return change, isValid
+	}
+	return changeRoute(declared.Path, decode, needs, summary)
+}
+
+// changeDecoder returns the change of a request, or responds with 400 and returns false.
+type changeDecoder func(http.ResponseWriter, *http.Request) (Change, bool)
+
+func changeRoute(path string, decode changeDecoder, needs Permission, summary string) Route {
+	one := route("POST "+path, needs, func(o *Options, w http.ResponseWriter, r *http.Request) {
+		if change, isValid := decode(w, r); isValid {
 			o.answer(w, r, change)
 		}
-	}
-	return route("POST "+declared.Path, needs, handler, summary).when(hasChanges)
+	}, summary).when(hasChanges)
+	one.decode = decode
+	return one
 }
 
 // read decodes the JSON body, or responds with 400 and returns false. Unknown keys are refused, since a
@@ -89,6 +108,12 @@ func readUpTo(w http.ResponseWriter, r *http.Request, request any, bytes int64) 
 
 // answer performs a change and writes the response.
 func (o *Options) answer(w http.ResponseWriter, r *http.Request, change Change) {
+	if state := r.URL.Query().Get(stateParameter); state != "" {
+		if preview, err := o.preview(r, change); err != nil || preview.State != state {
+			writeJSON(w, http.StatusPreconditionFailed, Changed{Message: ErrStateChanged.Error()})
+			return
+		}
+	}
 	perform := change.Action().perform
 	if perform == nil {
 		perform = func(o *Options, r *http.Request) (int, Changed) { return o.perform(r, change) }
@@ -115,9 +140,26 @@ func (o *Options) perform(r *http.Request, change Change) (int, Changed) {
 		return http.StatusAccepted, Changed{
 			Success: true, UnderWay: true, Stored: errors.Is(err, ErrStored), Message: err.Error(), NodeID: node,
 		}
-	case errors.Is(err, context.DeadlineExceeded):
-		message := "no answer in time; ask again: " + err.Error()
-		return http.StatusGatewayTimeout, Changed{Message: message, NodeID: node}
+	case isUnanswered(err):
+		return http.StatusGatewayTimeout, Changed{Message: UnknownOutcome + ": " + err.Error(), NodeID: node}
 	}
-	return http.StatusConflict, Changed{Message: err.Error(), NodeID: node}
+	return http.StatusConflict, Changed{Message: reasonOf(err), NodeID: node}
+}
+
+// UnknownOutcome begins the message of a change that was submitted and not answered.
+const UnknownOutcome = "no answer in time, so the change may or may not have been made"
+
+// isUnanswered reports whether the controller may have made a change in spite of its error.
+func isUnanswered(err error) bool {
+	code := protocol.CodeOf(err)
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) ||
+		code == protocol.RequestTimedOut || code == protocol.NotController
+}
+
+// reasonOf leaves Kafka's error code out of a refusal of the controller, since no Kafka request was made.
+func reasonOf(err error) string {
+	if refusal, is := err.(*protocol.Error); is && refusal.Message != "" {
+		return refusal.Message
+	}
+	return err.Error()
 }

@@ -43,6 +43,7 @@ type Route struct {
 	Summary string // for the manual
 
 	handler   func(Options) http.HandlerFunc
+	decode    changeDecoder      // nil unless the route is one of the actions
 	enabled   func(Options) bool // nil: always
 	relay     bool
 	bootstrap bool
@@ -114,6 +115,9 @@ var table = slices.Concat([]Route{
 	route("GET /admin/settings/expiring", alterCluster, countExpiring,
 		"the node's records beyond a default retention of `ms` or `bytes`").when(hasSettings),
 }, actions, []Route{
+	route("POST "+previewPrefix+"{action...}", alterCluster, previewChange, "what a change above would do").
+		when(hasChanges),
+
 	// Jobs that only read need Alter too: they cause requests to the bucket, and all results share one route.
 	route("POST /admin/backup", alterCluster, writeBackup, "`backup`, as a job").when(hasJobs),
 	route("GET /admin/backups", alterCluster, listBackups, "`backup list`, as a job").when(hasJobs),

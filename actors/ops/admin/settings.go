@@ -61,6 +61,7 @@ type ChangeSetting struct {
 	Unset   bool    `json:"unset,omitempty"`
 	DryRun  bool    `json:"dry_run,omitempty"`
 	Confirm bool    `json:"confirm,omitempty"` // The change is made even if it has warnings.
+	State   string  `json:"-"`                 // the parameter state, which may be empty
 }
 
 // SettingChanged is the response to a ChangeSetting.
@@ -75,6 +76,7 @@ type SettingChanged struct {
 	Effects   []string `json:"effects,omitempty"`
 	Records   int64    `json:"deleted_records"`
 	Uncounted int      `json:"uncounted_partitions"` // These may lose more records.
+	State     string   `json:"state"`                // a digest of what the result depends on
 }
 
 // ErrUnconfirmed is returned by Options.ChangeSetting for a change with warnings and without a confirmation.
@@ -118,9 +120,11 @@ func changeSetting(o *Options, w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 	defer cancel()
+	change.State = r.URL.Query().Get(stateParameter)
 	result, err := o.ChangeSetting(ctx, change, o.callerAccess(r))
 	// An invalid change is not audited, since its value may be a secret that was given for the wrong key.
-	if result.After.Key != "" && !change.DryRun && !errors.Is(err, ErrUnconfirmed) {
+	if result.After.Key != "" && !change.DryRun && !errors.Is(err, ErrUnconfirmed) &&
+		!errors.Is(err, ErrStateChanged) {
 		o.Audit(auditCaller(r), result.audit(change), err)
 	}
 	var status int
@@ -144,8 +148,10 @@ func (c SettingChanged) outcome(change ChangeSetting, err error) (status int, me
 	switch {
 	case errors.Is(err, ErrUnconfirmed):
 		return http.StatusConflict, err.Error() + ": " + strings.Join(c.Warnings, " ")
-	case errors.Is(err, context.DeadlineExceeded):
-		return http.StatusGatewayTimeout, "no answer in time, so the change may have been made or not; ask again"
+	case errors.Is(err, ErrStateChanged):
+		return http.StatusPreconditionFailed, err.Error()
+	case isUnanswered(err):
+		return http.StatusGatewayTimeout, UnknownOutcome
 	case errors.Is(err, ErrUnavailable):
 		return http.StatusServiceUnavailable, err.Error()
 	case err != nil:

@@ -49,11 +49,14 @@ func (c *Allow) Run(s *session.Session) error {
 }
 
 // Deny is chronik-server acl deny.
-type Deny struct{ Purpose }
+type Deny struct {
+	Purpose
+	Yes bool `name:"yes" short:"y" help:"Do not ask."`
+}
 
 // Run runs the command.
 func (c *Deny) Run(s *session.Session) error {
-	return (&access.Deny{Purpose: access.Purpose(c.Purpose)}).Run(s.Ops())
+	return (&access.Deny{Purpose: access.Purpose(c.Purpose), Yes: c.Yes}).Run(s.Ops())
 }
 
 // RemoveACLs is chronik-server acl remove.

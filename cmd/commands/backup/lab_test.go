@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -84,8 +85,12 @@ type command interface{ Run(*session.Session) error }
 // run runs a command and returns all that it has printed. Questions go to decide.
 func (c *cluster) run(one command, asJSON bool, decide func(string) error) (string, error) {
 	var out bytes.Buffer
+	notes := io.Writer(&out)
+	if asJSON {
+		notes = io.Discard
+	}
 	s := session.New(session.World{
-		Context: c.ctx, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Decide: decide,
+		Context: c.ctx, Stdin: strings.NewReader(""), Stdout: &out, Stderr: notes, Decide: decide,
 		Ask:     func() (*nodeapi.Client, error) { return c.node(), nil },
 		Connect: func(...kgo.Opt) (*kgo.Client, error) { return c.client, nil },
 	}, &session.Flags{JSON: asJSON})

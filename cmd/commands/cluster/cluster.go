@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/cluster"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/show"
@@ -111,8 +112,13 @@ func (r *readyCommand) check(ctx context.Context, node *nodeapi.Client) (message
 	return message, err
 }
 
+func (a *addNodeCommand) change() (admin.Change, bool) {
+	return admin.AddNode{ID: a.ID, Kafka: a.Kafka, WAL: a.WAL, Raft: a.Raft}, false
+}
+
 func (a *addNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	return submit(ctx, node, out, admin.AddNode{ID: a.ID, Kafka: a.Kafka, WAL: a.WAL, Raft: a.Raft})
+	change, _ := a.change()
+	return submit(ctx, node, out, change)
 }
 
 func (f *bootstrapCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
@@ -131,7 +137,7 @@ func (*acknowledgeCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 		printLine(out, "node %d knows no stored report of loss", status.NodeID)
 		return nil
 	}
-	changed, err := node.Change(ctx, admin.Acknowledge{Through: status.LastLoss()})
+	changed, err := cluster.Send(ctx, node, admin.Acknowledge{Through: status.LastLoss()})
 	if err == nil {
 		printLine(out, "%s", strings.Join(append(status.LossReports(), changed.Message), "\n"))
 	}
@@ -140,7 +146,7 @@ func (*acknowledgeCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 
 // submit asks the node for a change, and prints the message of its response.
 func submit(ctx context.Context, node *nodeapi.Client, out *show.Printer, change admin.Change) error {
-	changed, err := node.Change(ctx, change)
+	changed, err := cluster.Send(ctx, node, change)
 	if err == nil {
 		printLine(out, "%s", changed.Message)
 	}

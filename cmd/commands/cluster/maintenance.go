@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/cluster"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/show"
 )
@@ -16,17 +17,22 @@ type maintenanceCommand struct {
 	State  string        `arg:"" name:"state" enum:"on,off" help:"on or off."`
 	ID     *int32        `arg:"" name:"id" optional:"" help:"Id of the node (default the node that is asked)."`
 	Within time.Duration `name:"within" placeholder:"TIME" default:"5m" help:"How long to wait until the leaders have moved (default 5m); the node stays in maintenance after that."`
+	Yes    bool          `name:"yes" short:"y" help:"Do not ask."`
+}
+
+func (m *maintenanceCommand) change() (admin.Change, bool) {
+	return admin.Maintenance{ID: m.ID, On: new(m.State == "on")}, m.Yes
 }
 
 // Run stores the state. With on, it waits until the node leads nothing that another node can lead.
 func (m *maintenanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	on := m.State == "on"
-	changed, err := node.Change(ctx, admin.Maintenance{ID: m.ID, On: &on})
+	change, _ := m.change()
+	changed, err := cluster.Send(ctx, node, change)
 	if err != nil {
 		return err
 	}
 	printLine(out, "%s", changed.Message)
-	if !on {
+	if m.State != "on" {
 		return nil
 	}
 	if changed.NodeID == nil {

@@ -28,11 +28,13 @@ type Recover struct {
 	Yes     bool    `name:"yes" short:"y" help:"Do not ask."`
 }
 
-// Review returns what the user has to see before Run.
-func (r *Recover) Review() ops.Review {
-	return ops.Review{Question: "Make this node the only voter?", Yes: r.Yes, Effects: []string{
-		"The changes of topics, users and ACLs that this node has not received are lost for good.",
-	}}
+// Consent returns nil once the user has agreed to what a recovery loses.
+func (r *Recover) Consent(s *ops.Session) error {
+	plan := &ops.Plan{
+		Question: "Make this node the only voter?", Send: func() error { return nil }, // Run follows.
+		Harms: []string{"The changes of topics, users and ACLs that this node has not received are lost for good."},
+	}
+	return s.Perform(ops.ChangeFunc(func(*ops.Session) (*ops.Plan, error) { return plan, nil }), r.Yes)
 }
 
 // Run rewrites the metadata quorum in the WAL of the stopped node. The caller must have checked that the data

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/adminclient/cluster"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/statustext"
@@ -33,13 +34,19 @@ const (
 	progressEvery = 10 * time.Second
 )
 
-func (r *removeNodeCommand) review() ops.Review {
-	review := ops.Review{Question: fmt.Sprintf("Remove node %d by force?", r.ID), Yes: r.Yes}
-	if r.Force && !r.Cancel {
-		review.Effects = []string{fmt.Sprintf("If node %d does not answer for %s, the acknowledged records that "+
-			"only it has are lost for good.", r.ID, show.Time(r.Within))}
+func (r *removeNodeCommand) change() (admin.Change, bool) {
+	if r.Cancel {
+		return admin.CancelRemoval{ID: r.ID}, r.Yes
 	}
-	return review
+	return r.request(), r.Yes
+}
+
+func (r *removeNodeCommand) request() admin.RemoveNode {
+	request := admin.RemoveNode{ID: r.ID, Force: r.Force, FewerReplicas: r.Fewer}
+	if r.Force {
+		request.SilenceMs = max(r.Within.Milliseconds(), 1)
+	}
+	return request
 }
 
 // Run stores the removal and then only watches it, so that it does not undo a cancellation. The request is
@@ -48,11 +55,11 @@ func (r *removeNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *
 	if r.Cancel {
 		return r.cancel(ctx, node, out)
 	}
-	request, within := admin.RemoveNode{ID: r.ID, Force: r.Force, FewerReplicas: r.Fewer}, r.Within
+	within := r.Within
 	if r.Force { // the silence of the node may begin with this command
-		request.SilenceMs, within = max(r.Within.Milliseconds(), 1), r.Within+silenceSlack
+		within += silenceSlack
 	}
-	w := removalWatcher{node: node, out: out, request: request}
+	w := removalWatcher{node: node, out: out, request: r.request()}
 	err := watch(ctx, out, within, func() (bool, error) {
 		if w.stored {
 			return w.poll(ctx)
@@ -96,7 +103,7 @@ type removalWatcher struct {
 
 // ask requests the removal. It fails at once on a node that has never answered.
 func (w *removalWatcher) ask(ctx context.Context) (done bool, err error) {
-	changed, err := w.node.Change(ctx, w.request)
+	changed, err := cluster.Send(ctx, w.node, w.request)
 	if err != nil {
 		return ctx.Err() == nil && (time.Since(w.accepted) > restartTime || !nodeapi.IsTemporary(err)), err
 	}

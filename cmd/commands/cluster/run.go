@@ -8,7 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/cluster"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/backoff"
@@ -19,6 +21,11 @@ import (
 // AdminCommand is a command that uses only the admin API of a node.
 type AdminCommand interface {
 	Run(context.Context, *nodeapi.Client, *show.Printer) error
+}
+
+// changeCommand is an AdminCommand that runs only once the plan of its change has the consent that it needs.
+type changeCommand interface {
+	change() (change admin.Change, yes bool)
 }
 
 // result is the JSON output of a command that otherwise prints only sentences.
@@ -35,8 +42,10 @@ func Run(s *session.Session, command AdminCommand) error {
 		if err != nil {
 			return err
 		}
-		if removal, is := command.(*removeNodeCommand); is {
-			if err := s.Review(removal.review()); err != nil {
+		if changer, is := command.(changeCommand); is {
+			change, yes := changer.change()
+			agreed := func() error { return nil } // The command sends the change itself, and then watches it.
+			if err := s.Ops().Perform(&cluster.Action{Node: node, Change: change, Send: agreed}, yes); err != nil {
 				return err
 			}
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/cluster"
 )
 
 // GiveUp is chronik-server disk give-up.
@@ -23,19 +23,15 @@ func (g *GiveUp) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	if g.Force {
-		effect := fmt.Sprintf("The acknowledged records that only %s of node %d has are lost for good.",
-			g.Dir, g.Node)
-		if err := s.Review(ops.Review{Effects: []string{effect}, Question: "Give it up?", Yes: g.Yes}); err != nil {
+	request := admin.GiveUpDisk{Dir: g.Dir, Force: g.Force}
+	send := func() error {
+		changed, err := cluster.Send(s.Context, asked.Of(g.Node), request)
+		if err != nil {
 			return err
 		}
+		return report(s, changed.Message)
 	}
-	request := admin.GiveUpDisk{Dir: g.Dir, Force: g.Force}
-	changed, err := asked.Of(g.Node).Change(s.Context, request)
-	if err != nil {
-		return err
-	}
-	return report(s, changed.Message)
+	return s.Ops().Perform(&cluster.Action{Node: asked, Change: request, Send: send}, g.Yes)
 }
 
 // report prints the sentence with which a command ends.

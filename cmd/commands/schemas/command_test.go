@@ -193,7 +193,9 @@ func TestCheckFailsIfItCannotCheck(t *testing.T) {
 		"{}": 200, "null": 200, "<html>": 200, `{"is_compatible":false}`: 200, "moved": 302, "who": 401, "no": 403, "gone": 404, "down": 503,
 	} {
 		sh := newShell(t, answering("/compatibility/", status, body))
-		sh.run(0, "add orders 1.avsc")
+		if !strings.Contains(body, "is_compatible") { // Only a verdict keeps a schema from being registered.
+			sh.run(0, "add orders 1.avsc")
+		}
 		sh.run(1, "check orders 2.avsc --allow-new")
 	}
 	sh := newShell(t, registrytest.Handler())

@@ -93,21 +93,16 @@ func (s *Session) Confirm(yes bool, question string) error {
 	return errors.New("nothing was changed")
 }
 
-// Review warns of the effects of a change, and asks whoever can see the question and answer it. A script
-// needs --yes, unless the change is mild. It may inherit a terminal, and must not wait for an answer then.
-func (s *Session) Review(review ops.Review) error {
-	for _, effect := range review.Effects {
-		s.Note("Warning: %s", show.Text(effect))
-	}
+// consent implements ops.Session.Ask. A script may inherit a terminal, and must not wait for an answer then.
+// Only a change that always asks takes its answer from any terminal.
+func (s *Session) consent(plan *ops.Plan) (asked bool, err error) {
 	switch {
-	case review.Yes || len(review.Effects) == 0:
-		return nil
-	case s.isAttended():
-		return s.Confirm(false, review.Question)
-	case review.Mild:
-		return nil
+	case plan.Final || s.isAttended():
+		return true, s.Confirm(false, show.Text(plan.Question))
+	case plan.NeedsYes():
+		return false, ops.Misuse("nothing was changed: a script is not asked, so this needs --yes")
 	}
-	return ops.Misuse("nothing was changed: a script is not asked, so this needs --yes")
+	return false, nil
 }
 
 // isAttended reports whether a person waits for the command. Jobs of CI and of a shell's background often

@@ -74,7 +74,7 @@ func New(world World, flags *Flags) *Session {
 func (s *Session) Ops() *ops.Session {
 	return &ops.Session{
 		Context: s.Context, Printer: s.Printer, Notes: markTerminal(s.Stderr),
-		Client: s.Client, Registry: s.Registry, Confirm: s.Confirm, Reviewer: s.Review, LoginOf: s.LoginOf,
+		Client: s.Client, Registry: s.Registry, Ask: s.consent, LoginOf: s.LoginOf,
 	}
 }
 

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -9,8 +8,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/cluster"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
-	"github.com/chronik-go/chronik/internal/show"
 )
 
 // Get prints settings of the cluster.
@@ -47,13 +46,13 @@ func (c *Get) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := node.Settings(s.Context)
+	all, err := node.Settings(s.Context)
 	if err != nil {
 		return err
 	}
 	key, _ := policy.SettingOf(c.Setting, "")
 	issuer := strings.TrimSpace(c.Issuer)
-	found := slices.DeleteFunc(cluster.Settings, func(entry admin.ClusterSetting) bool {
+	found := slices.DeleteFunc(all.Settings, func(entry admin.ClusterSetting) bool {
 		return key != "" && entry.Key != key || issuer != "" && entry.Issuer != issuer
 	})
 	switch {
@@ -111,42 +110,11 @@ func (c *Unset) Run(s *session.Session) error {
 	return c.apply(s, admin.ChangeSetting{Key: c.Setting, Unset: true})
 }
 
-// apply makes a change. Without --yes it begins with a dry run, and confirms only if the user has.
 func (c *ChangeFlags) apply(s *session.Session, change admin.ChangeSetting) error {
 	node, err := s.Node()
 	if err != nil {
 		return err
 	}
-	change.Issuer, change.Confirm, change.DryRun = c.Issuer, c.Yes, c.DryRun || !c.Yes
-	result, err := node.ChangeSetting(s.Context, change)
-	if err != nil {
-		return err
-	}
-	for _, warning := range result.Warnings {
-		if !s.JSON {
-			_ = s.Line("%s", show.Text(warning)) // The last line meets the same error, if there is one.
-		}
-	}
-	asks, question := change.DryRun && !c.DryRun, show.Text(result.Message)+". Change it?"
-	hasWarnings := len(result.Warnings) > 0 // Warnings need a confirmation, which then covers the effects.
-	review := ops.Review{Effects: result.Effects, Question: question, Mild: true, Yes: !asks || hasWarnings}
-	if err := s.Review(review); err != nil {
-		return err
-	}
-	if asks {
-		change.DryRun, change.Confirm = false, hasWarnings
-		if err := s.Confirm(!change.Confirm, question); err != nil {
-			if result.Success = false; s.JSON {
-				return errors.Join(err, s.Value(result))
-			}
-			return err
-		}
-		if result, err = node.ChangeSetting(s.Context, change); err != nil {
-			return err
-		}
-	}
-	if s.JSON {
-		return s.Value(result)
-	}
-	return s.Line("%s", show.Text(result.Message))
+	change.Issuer, change.Confirm, change.DryRun = c.Issuer, c.Yes, c.DryRun
+	return (&cluster.Setting{Node: node, Change: change}).Run(s.Ops())
 }

@@ -77,11 +77,14 @@ type Create struct {
 	Partitions int32    `name:"partitions" short:"p" default:"-1" placeholder:"N" help:"Number of partitions (default what the cluster is set to)."`
 	Replicas   int16    `name:"replication-factor" aliases:"copies,replicas" short:"r" default:"-1" placeholder:"N" help:"Number of replicas of each partition (default what the cluster is set to)."`
 	Missing    bool     `name:"if-missing" aliases:"if-not-exists" help:"Leave topics alone that exist already."`
+	Yes        bool     `name:"yes" short:"y" help:"Do not ask."`
 }
 
 // Run runs the command.
 func (c *Create) Run(s *session.Session) error {
-	op := &topics.Create{Words: c.Words, Partitions: c.Partitions, Replicas: c.Replicas, Missing: c.Missing}
+	op := &topics.Create{
+		Words: c.Words, Partitions: c.Partitions, Replicas: c.Replicas, Missing: c.Missing, Yes: c.Yes,
+	}
 	return c.run(s, op, &op.Words)
 }
 

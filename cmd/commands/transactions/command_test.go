@@ -267,7 +267,7 @@ func TestAbortEndsAllPartitionsAndOffsetsAndFencesTheProducer(t *testing.T) {
 func TestAbortSparesTheNextTransactionOfTheSameEpoch(t *testing.T) {
 	inScene(t, func(s *scene) {
 		s.asked = func() { s.must(s.commit()); s.write() }
-		s.want(&Abort{ID: "job-7"}, "error: nothing was aborted")
+		s.want(&Abort{ID: "job-7"}, "error: nothing was changed")
 		s.must(s.commit())
 		s.want(read("journal", nil), "pending-0 pending-1")
 	})
@@ -312,7 +312,7 @@ func TestAHangingTransactionIsFoundAndAbortedInItsPartitions(t *testing.T) {
 			t.Errorf("a marker whose condition does not hold: got %v", err)
 		}
 		s.asked = func() { s.produce("ledger") }
-		s.want(&Abort{Producer: id, Hanging: true}, "error: nothing was aborted")
+		s.want(&Abort{Producer: id, Hanging: true}, "error: nothing was changed")
 		s.want(&Abort{Producer: id, Hanging: true, Yes: true}, "aborted the transaction of producer")
 		s.want(read("ledger", nil), "plain-1 plain-2", "!pending", "!transaction")
 		s.want(&List{}, "!Hanging")

@@ -3,11 +3,13 @@ package access
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/internal/show"
@@ -108,31 +110,84 @@ type Allow struct {
 }
 
 // Run adds them.
-func (a *Allow) Run(s *ops.Session) error { return a.add(s, kmsg.ACLPermissionTypeAllow, a.Yes) }
+func (a *Allow) Run(s *ops.Session) error { return s.Perform(a, a.Yes) }
+
+// Plan implements ops.Change.
+func (a *Allow) Plan(s *ops.Session) (*ops.Plan, error) {
+	return a.plan(s, kmsg.ACLPermissionTypeAllow)
+}
 
 // Deny adds rules that deny something.
-type Deny struct{ Purpose }
+type Deny struct {
+	Purpose
+	Yes bool // Do not ask before a denial that locks somebody out.
+}
 
 // Run adds them.
-func (d *Deny) Run(s *ops.Session) error { return d.add(s, kmsg.ACLPermissionTypeDeny, true) }
+func (d *Deny) Run(s *ops.Session) error { return s.Perform(d, d.Yes) }
 
-func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType, yes bool) error {
+// Plan implements ops.Change.
+func (d *Deny) Plan(s *ops.Session) (*ops.Plan, error) { return d.plan(s, kmsg.ACLPermissionTypeDeny) }
+
+func (p *Purpose) plan(s *ops.Session, permission kmsg.ACLPermissionType) (*ops.Plan, error) {
+	typed := strings.TrimSpace(p.Who)
+	p, err := p.normalized()
+	if err != nil {
+		return nil, err
+	}
 	rules, err := p.rules(permission)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	client, err := s.Client()
+	client, err := clientFor(s, acl.Alter)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := checkNotRole(s, client, p.Who); err != nil {
-		return err
+	if err := checkNotRole(s, client, typed); err != nil {
+		return nil, err
 	}
-	if permission == kmsg.ACLPermissionTypeAllow {
-		if err := s.Review(ops.Review{Effects: p.effects(rules), Question: "Allow it?", Yes: yes}); err != nil {
-			return err
-		}
+	says := p.sentence(permission)
+	plan := &ops.Plan{
+		Question: "Allow this?", Verb: "Allow", Facts: []string{says + "."}, Table: rulesTable(rules),
+		Done: "Now " + says + ".", Send: func() error { return create(s, client, rules, says) },
 	}
+	after, err := preview(s, client, plan, acl.Proposal{Add: bindingsOf(rules), About: []string{p.Who}})
+	if err != nil {
+		return nil, err
+	}
+	noteUnknown(s, after, p.Who)
+	about, described := after.Principals[p.Who]
+	if about.SuperUser {
+		s.Note("No ACL applies to %s, because super users may do everything.", quoted(NameOf(p.Who)))
+	}
+	if permission == kmsg.ACLPermissionTypeDeny {
+		plan.Question, plan.Verb = "Deny this?", "Deny"
+		plan.Facts = append(plan.Facts, "That counts whatever else allows it.")
+		return plan, nil
+	}
+	switch {
+	case p.Who == anonymous || p.Who == userPrefix+wildcard || about.HasAnonymous:
+		plan.Harms = []string{"Then " + says + ". That includes clients that have not logged in."}
+	case slices.ContainsFunc(rules, makesAdmin):
+		plan.Harms = []string{"Then " + says + ", and so can change all ACLs, users and settings."}
+	}
+	if described && !about.HasGroup && slices.ContainsFunc(rules, readsTopic) {
+		s.Note("A consumer in a group also needs the permission to read with that group: --group NAME gives it.")
+	}
+	return plan, nil
+}
+
+func makesAdmin(rule Rule) bool {
+	return rule.Type == kmsg.ACLResourceTypeCluster && rule.Covers(acl.Alter)
+}
+
+func readsTopic(rule Rule) bool {
+	_, isSubject := rule.Binding().Subject()
+	return rule.Type == kmsg.ACLResourceTypeTopic && rule.Operation == acl.Read && !isSubject
+}
+
+// create stores rules, and prints them or the sentence that describes them.
+func create(s *ops.Session, client *kgo.Client, rules []Rule, sentence string) error {
 	request := kmsg.NewPtrCreateACLsRequest()
 	for _, one := range rules {
 		creation := kmsg.NewCreateACLsRequestCreation()
@@ -153,7 +208,7 @@ func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType, yes boo
 	if s.JSON {
 		return s.Value(rules)
 	}
-	return s.Line("%s", p.sentence(permission))
+	return s.Line("%s", sentence)
 }
 
 // joinResults joins the errors of a response that has one result for each rule. Identical errors are reported

@@ -4,8 +4,6 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // Line is what one principal may do with a resource, or may not, in words.
@@ -45,29 +43,4 @@ func Lines(rules []Rule) []Line {
 func alike(a, b Rule) bool {
 	a.Operation = b.Operation
 	return a == b
-}
-
-// Plan returns a description and the ACLs that Allow, or Deny if deny is set, would create. It sends no
-// request.
-func (p *Purpose) Plan(deny bool) (sentence string, rules []Rule, err error) {
-	permission := kmsg.ACLPermissionTypeAllow
-	if deny {
-		permission = kmsg.ACLPermissionTypeDeny
-	}
-	if rules, err = p.rules(permission); err != nil {
-		return "", nil, err
-	}
-	return p.sentence(permission), rules, nil
-}
-
-// RemoveRules deletes exactly the given ACLs. Only the console uses it.
-type RemoveRules struct{ Rules []Rule }
-
-// Run removes them.
-func (r *RemoveRules) Run(s *ops.Session) error {
-	client, err := s.Client()
-	if err != nil {
-		return err
-	}
-	return remove(s, client, r.Rules)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
 )
@@ -120,18 +121,47 @@ func (p *Purpose) everything() ([]grant, error) {
 	return all, nil
 }
 
+// normalized returns the purpose with a principal for Who, and without the blanks around its names.
+func (p Purpose) normalized() (_ *Purpose, err error) {
+	if p.Who, err = newPrincipal(p.Who); err != nil {
+		return nil, err
+	}
+	for _, names := range []*[]string{&p.Names, &p.Subjects, &p.Groups, &p.Transactions} {
+		if err := ops.CheckLineEnds(*names...); err != nil {
+			return nil, err
+		}
+		*names = slices.Clone(*names)
+		for i, name := range *names {
+			(*names)[i] = strings.TrimSpace(name)
+		}
+	}
+	return &p, nil
+}
+
+// checkNames refuses the rules for a name that no topic can have, and for what looks like a list of names.
+// The cluster would store them, and they would match nothing.
+func checkNames(rules []Rule) error {
+	for _, one := range rules {
+		_, isSubject := one.Binding().Subject()
+		name := one.Name
+		if one.Pattern == kmsg.ACLResourcePatternTypePrefixed {
+			name = strings.ReplaceAll(name, ".", "_") // A prefix may be only dots.
+		}
+		isTopic := one.Type == kmsg.ACLResourceTypeTopic && !isSubject && name != wildcard
+		switch {
+		case isTopic && strings.Contains(name, ","),
+			one.Type != kmsg.ACLResourceTypeUser && strings.Contains(name, ", "):
+			return ops.Misuse("%s is not one name; give each name by itself, without commas", quoted(one.Name))
+		case isTopic && image.InvalidTopicName(name) != "":
+			return ops.Misuse("no topic can have the name %s: those have letters, digits, . _ and - only",
+				quoted(one.Name))
+		}
+	}
+	return nil
+}
+
 // rules returns the ACLs that a purpose takes.
 func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]Rule, error) {
-	if p.Who == "" {
-		return nil, ops.Misuse("the name of the user is empty")
-	}
-	if err := checkType(p.Who); err != nil {
-		return nil, err
-	}
-	names := slices.Concat([]string{p.Who}, p.Names, p.Subjects, p.Groups, p.Transactions)
-	if err := ops.CheckLineEnds(names...); err != nil {
-		return nil, err
-	}
 	if err := checkHosts(p.Hosts); err != nil {
 		return nil, err
 	}
@@ -152,7 +182,7 @@ func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]Rule, error) {
 			})
 		}
 	}
-	return rules, cmp.Or(checkLength(p.Who), checkSubjectRules(rules))
+	return rules, cmp.Or(checkSubjectRules(rules), checkNames(rules))
 }
 
 // sentence says what the rules of a purpose mean: "ann may read topic orders, with group billing".

@@ -44,6 +44,34 @@ func entityOf(words []string) (kadm.ClientQuotaEntity, error) {
 	return entity, checkLength(words...)
 }
 
+// newEntity is entityOf for a quota that is to be stored, whose names have to match clients. It drops the
+// blanks around them and the type of a user, and takes * for all that have no quota of their own.
+func newEntity(words []string) (kadm.ClientQuotaEntity, error) {
+	entity, err := entityOf(words)
+	if err != nil {
+		return nil, err
+	}
+	for i, part := range entity {
+		if part.Name == nil {
+			continue
+		}
+		name := strings.TrimSpace(*part.Name)
+		switch {
+		case name == wildcard || name == userPrefix+wildcard && part.Type == entityKinds[0].kafka:
+			entity[i].Name = nil
+			continue
+		case part.Type == entityKinds[0].kafka:
+			name, err = UserName(name)
+		case name == "":
+			err = ops.Misuse("the name of the %s is empty", part.Type)
+		}
+		if entity[i].Name = &name; err != nil {
+			return nil, err
+		}
+	}
+	return entity, nil
+}
+
 // entityName names who has a quota for people: "user ann with client billing", "every other user".
 func entityName(entity kadm.ClientQuotaEntity) string {
 	var parts []string

@@ -2,18 +2,21 @@ package access
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // Quota holds the limits of one quota entity.
@@ -132,15 +135,30 @@ type ListQuotas struct {
 
 // Result returns the quotas.
 func (l *ListQuotas) Result(s *ops.Session) ([]Quota, error) {
-	entity, err := entityOf(l.Of)
-	if err != nil {
-		return nil, err
-	}
 	client, err := s.Admin()
 	if err != nil {
 		return nil, err
 	}
-	return quotasOf(s, client, entity, false)
+	_, found, err := findQuotas(s, client, l.Of, false)
+	return found, err
+}
+
+// findQuotas is quotasOf for the words of an entity. It tries the very names first, since other tools can
+// store any.
+func findQuotas(
+	s *ops.Session, client *kadm.Client, words []string, strict bool,
+) (kadm.ClientQuotaEntity, []Quota, error) {
+	entity, err := entityOf(words)
+	if err != nil {
+		return nil, nil, err
+	}
+	found, err := quotasOf(s, client, entity, strict)
+	if normal, invalid := newEntity(words); err == nil && len(found) == 0 && invalid == nil &&
+		entityName(normal) != entityName(entity) {
+		entity = normal
+		found, err = quotasOf(s, client, entity, strict)
+	}
+	return entity, found, err
 }
 
 // Run lists the quotas.
@@ -167,8 +185,16 @@ type SetQuota struct {
 
 // entry builds the entry of the AlterClientQuotas request.
 func (q *SetQuota) entry() (entry kadm.AlterClientQuotaEntry, err error) {
-	if entry.Entity, err = entityOf(q.Of); err != nil {
+	if entry.Entity, err = newEntity(q.Of); err != nil {
 		return entry, err
+	}
+	var parts []quotas.Part
+	for _, part := range entry.Entity {
+		parts = append(parts, quotas.Part(part))
+	}
+	entity, err := quotas.EntityOf(parts...)
+	if err != nil {
+		return entry, ops.Refused(kerr.InvalidRequest, *protocol.MessageOf(err))
 	}
 	for i, text := range []string{q.Write, q.Read, q.CPU, q.Changes, q.Connections} {
 		if text == "" {
@@ -178,6 +204,12 @@ func (q *SetQuota) entry() (entry kadm.AlterClientQuotaEntry, err error) {
 		if err != nil {
 			return entry, ops.Misuse("--%s: %v", strings.ToLower(limits[i].title), err)
 		}
+		if _, err = quotas.CheckKey(entity, operation.Key); err == nil && !operation.Remove {
+			_, err = quotas.Check(entity, operation.Key, operation.Value)
+		}
+		if err != nil {
+			return entry, ops.Refused(kerr.InvalidRequest, *protocol.MessageOf(err))
+		}
 		entry.Ops = append(entry.Ops, operation)
 	}
 	if len(entry.Ops) == 0 {
@@ -186,29 +218,45 @@ func (q *SetQuota) entry() (entry kadm.AlterClientQuotaEntry, err error) {
 	return entry, nil
 }
 
-// Plan says what Run would do, without doing it.
-func (q *SetQuota) Plan() (string, error) {
+// Run sets the limits.
+func (q *SetQuota) Run(s *ops.Session) error { return s.Perform(q, false) }
+
+// Plan implements ops.Change.
+func (q *SetQuota) Plan(s *ops.Session) (*ops.Plan, error) {
 	entry, err := q.entry()
-	return sentenceOf(entry), err
+	if err != nil {
+		return nil, err
+	}
+	connection, err := clientFor(s, acl.AlterConfigs)
+	if err != nil {
+		return nil, err
+	}
+	client, says := kadm.NewClient(connection), sentenceOf(entry)
+	plan := &ops.Plan{Question: "Set this quota?", Verb: "Set", Facts: []string{"For " + says + "."}, Done: says}
+	if !s.Lacks(acl.DescribeConfigs, acl.Cluster) {
+		if now, _ := quotasOf(s, client, entry.Entity, true); len(now) > 0 { // The change works without them.
+			plan.Facts, plan.State = append(plan.Facts, now[0].untilNow()), show.Digest(now[0].Limits)
+		}
+	}
+	plan.Facts = append(plan.Facts, "Clients that exceed it are throttled.")
+	plan.Send = func() error {
+		switch err := alterQuota(s, client, entry); {
+		case err != nil:
+			return err
+		case s.JSON:
+			return s.Value(q.changed(entry))
+		}
+		return s.Line("%s", show.Text(says))
+	}
+	return plan, nil
 }
 
-// Run sets the limits.
-func (q *SetQuota) Run(s *ops.Session) error {
-	entry, err := q.entry()
-	if err != nil {
-		return err
+func (q *Quota) untilNow() string {
+	var texts []string
+	for _, limit := range q.Limited() {
+		texts = append(texts, limit.What+" "+limit.Value)
 	}
-	client, err := s.Admin()
-	if err != nil {
-		return err
-	}
-	if err := alterQuota(s, client, entry); err != nil {
-		return err
-	}
-	if s.JSON {
-		return s.Value(q.changed(entry))
-	}
-	return s.Line("%s", show.Text(sentenceOf(entry)))
+	return "Until now: " + strings.Join(texts, ", ") + "."
 }
 
 // sentenceOf says what a change does: "user ann: write 10 MB/s, unlimited read, on each node".
@@ -264,7 +312,7 @@ func alterQuota(s *ops.Session, client *kadm.Client, entry kadm.AlterClientQuota
 	for _, one := range answers {
 		return ops.Refused(one.Err, one.ErrMessage)
 	}
-	return errors.New("the cluster did not say whether it was done")
+	return ops.ErrNoAnswer
 }
 
 // DeleteQuota removes all limits of an entity.
@@ -274,41 +322,43 @@ type DeleteQuota struct {
 }
 
 // Run shows the limits, asks, and removes them.
-func (d *DeleteQuota) Run(s *ops.Session) error {
-	entity, err := entityOf(d.Of)
+func (d *DeleteQuota) Run(s *ops.Session) error { return s.Perform(d, d.Yes) }
+
+// Plan implements ops.Change.
+func (d *DeleteQuota) Plan(s *ops.Session) (*ops.Plan, error) {
+	connection, err := clientFor(s, acl.AlterConfigs)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	client, err := s.Admin()
-	if err != nil {
-		return err
-	}
-	quotas, err := quotasOf(s, client, entity, true)
-	if err != nil {
-		return err
-	}
-	if len(quotas) == 0 {
-		return fmt.Errorf("there is no quota for %s; quota list shows which there are", quoted(entityName(entity)))
-	}
-	if !s.JSON {
-		if err := printQuotas(s, quotas); err != nil {
-			return err
-		}
-	}
-	if err := s.Confirm(d.Yes, "Delete "+show.Counted(len(quotas), "quota", "quotas")+"?"); err != nil {
-		return err
+	client := kadm.NewClient(connection)
+	entity, found, err := findQuotas(s, client, d.Of, true)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(found) == 0:
+		return nil, fmt.Errorf("there is no quota for %s; quota list shows which there are",
+			quoted(entityName(entity)))
 	}
 	entry := kadm.AlterClientQuotaEntry{Entity: entity}
-	for _, one := range quotas {
-		for key := range one.Limits {
-			entry.Ops = append(entry.Ops, kadm.AlterClientQuotaOp{Key: key, Remove: true})
+	for key := range found[0].Limits {
+		entry.Ops = append(entry.Ops, kadm.AlterClientQuotaOp{Key: key, Remove: true})
+	}
+	plan := &ops.Plan{
+		Question: "Delete the quota for " + entityName(entity) + "?", Verb: "Delete", Final: true,
+		Facts: []string{found[0].untilNow(), "Less specific quotas apply then, if there are any."},
+		State: show.Digest(found[0].Limits), Done: "The quota was deleted.",
+	}
+	if !s.JSON {
+		plan.Print = func() error { return printQuotas(s, found) }
+	}
+	plan.Send = func() error {
+		switch err := alterQuota(s, client, entry); {
+		case err != nil:
+			return err
+		case s.JSON:
+			return s.Value(found)
 		}
+		return s.Line("1 quota deleted")
 	}
-	if err := alterQuota(s, client, entry); err != nil {
-		return err
-	}
-	if s.JSON {
-		return s.Value(quotas)
-	}
-	return s.Line("%s deleted", show.Counted(len(quotas), "quota", "quotas"))
+	return plan, nil
 }

@@ -27,39 +27,70 @@ type RemoveACLs struct {
 }
 
 // Run shows the rules, asks, and removes them.
-func (r *RemoveACLs) Run(s *ops.Session) error {
+func (r *RemoveACLs) Run(s *ops.Session) error { return s.Perform(r, r.Yes) }
+
+// Plan implements ops.Change.
+func (r *RemoveACLs) Plan(s *ops.Session) (*ops.Plan, error) {
 	wanted, err := r.wanted()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	client, err := s.Client()
+	return planRemoval(s, r.Who, wanted)
+}
+
+// RemoveRules removes those of the given rules of one principal that still exist.
+type RemoveRules struct {
+	Who   string
+	Rules []Rule
+}
+
+// Plan implements ops.Change.
+func (r *RemoveRules) Plan(s *ops.Session) (*ops.Plan, error) {
+	return planRemoval(s, r.Who, func(one Rule) bool { return slices.Contains(r.Rules, one) })
+}
+
+func planRemoval(s *ops.Session, name string, wanted func(Rule) bool) (*ops.Plan, error) {
+	client, err := clientFor(s, acl.Alter)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	principal := principalOf(r.Who)
-	rules, err := findOf(s, client, requests.AllACLs(), r.Who)
+	rules, err := findOf(s, client, requests.AllACLs(), name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	rules = slices.DeleteFunc(rules, func(one Rule) bool { return !wanted(one) })
 	if len(rules) == 0 {
-		return fmt.Errorf("there is no such ACL of %s; acl list shows which there are", quoted(who(principal)))
+		return nil, fmt.Errorf("there is no such ACL of %s; acl list shows which there are",
+			quoted(who(principalOf(name))))
+	}
+	counted := show.Counted(len(rules), "ACL", "ACLs")
+	plan := &ops.Plan{
+		Question: "Remove " + counted + "?", Verb: "Remove", Final: true, Table: rulesTable(rules),
+		Facts: []string{"What other ACLs allow stays allowed."}, State: show.Digest(rules),
+		Done: counted + " removed",
+	}
+	one := "permission"
+	denies := func(rule Rule) bool { return rule.Permission == kmsg.ACLPermissionTypeDeny }
+	if slices.ContainsFunc(rules, denies) {
+		plan.Facts, one = []string{"What is denied now becomes allowed, if another ACL allows it."}, "prohibition"
+	}
+	if len(Lines(rules)) == 1 {
+		plan.Question = "Remove this " + one + "?"
 	}
 	if !s.JSON {
-		if err := printRules(s, rules); err != nil {
+		plan.Print = func() error { return printRules(s, rules) }
+	}
+	plan.Send = func() error {
+		switch err := remove(s, client, rules); {
+		case err != nil:
 			return err
+		case s.JSON:
+			return s.Value(rules)
 		}
+		return s.Line("%s", plan.Done)
 	}
-	if err := s.Confirm(r.Yes, "Remove "+show.Counted(len(rules), "ACL", "ACLs")+"?"); err != nil {
-		return err
-	}
-	if err := remove(s, client, rules); err != nil {
-		return err
-	}
-	if s.JSON {
-		return s.Value(rules)
-	}
-	return s.Line("%s removed", show.Counted(len(rules), "ACL", "ACLs"))
+	_, err = preview(s, client, plan, acl.Proposal{Remove: bindingsOf(rules)})
+	return plan, err
 }
 
 // wanted returns which rules are meant.

@@ -89,17 +89,26 @@ type Membership struct {
 	Users []string
 }
 
-// Members returns the memberships, or an error for a name that cannot be meant.
-func (m *Membership) Members() (members []acl.Member, err error) {
+// members returns the memberships, or an error for a name that cannot be meant. Those that are to be added
+// lose the blanks around their names.
+func (m *Membership) members(isNew bool) (members []acl.Member, err error) {
 	if kind, name, found := strings.Cut(m.Role, ":"); found && kind == "group" {
 		return nil, ops.Misuse("%s: write %s, or %s for a role of that very name",
 			quoted(m.Role), quoted(name), quoted(acl.GroupPrefix+m.Role))
 	}
+	if len(m.Users) == 0 {
+		return nil, ops.Misuse("no user is named")
+	}
 	for _, user := range m.Users {
-		if err := checkType(user); err != nil {
+		one, err := acl.Member{Group: groupOf(m.Role), Principal: principalOf(user)}, checkType(user)
+		if isNew {
+			one.Group = strings.TrimSpace(groupOf(strings.TrimSpace(m.Role)))
+			one.Principal, err = newPrincipal(user)
+			err = cmp.Or(ops.CheckLineEnds(m.Role), err)
+		}
+		if err != nil {
 			return nil, err
 		}
-		one := acl.Member{Group: groupOf(m.Role), Principal: principalOf(user)}
 		if err := one.Check(); err != nil {
 			return nil, ops.Misuse("%s", *protocol.MessageOf(err))
 		}
@@ -108,44 +117,89 @@ func (m *Membership) Members() (members []acl.Member, err error) {
 	return members, nil
 }
 
-func (m *Membership) report(s *ops.Session, members []acl.Member, verb string) error {
-	if s.JSON {
-		return s.Value(members)
+// planMembers returns the plan of a change of one role, which lists the ACLs of that role.
+func planMembers(
+	s *ops.Session, client *kgo.Client, change acl.MemberChange,
+) (*ops.Plan, acl.Preview, error) {
+	members, verb, preposition, done := change.Add, "Add", "to", "added"
+	if len(change.Remove) > 0 {
+		members, verb, preposition, done = change.Remove, "Remove", "from", "removed"
 	}
-	return s.Line("%s %s role %s", show.Text(listed(m.Users)), verb, show.Text(groupOf(m.Role)))
+	group := members[0].Group
+	about, names := []string{acl.GroupPrefix + group}, []string(nil)
+	for _, one := range members {
+		about, names = append(about, one.Principal), append(names, NameOf(one.Principal))
+	}
+	named := listed(names)
+	if len(names) > maxNamedMembers {
+		named = show.Counted(len(names), "user", "users")
+	}
+	plan := &ops.Plan{
+		Question: fmt.Sprintf("%s %s %s role %s?", verb, named, preposition, group), Verb: verb,
+		Done: fmt.Sprintf("%s %s %s role %s.", done, named, preposition, group),
+	}
+	plan.Send = func() error {
+		switch err := alterMembers(s, client, change); {
+		case err != nil:
+			return err
+		case s.JSON:
+			return s.Value(members)
+		}
+		return s.Line("%s %s %s role %s", show.Text(listed(names)), done, preposition, show.Text(group))
+	}
+	after, err := preview(s, client, plan, acl.Proposal{Members: change, About: about})
+	if err != nil || !after.Enforced {
+		return plan, after, err
+	}
+	rules, err := findOf(s, client, requests.AllACLs(), about[0])
+	if plan.Table, plan.State = rulesTable(rules), show.Digest(rules); len(rules) == 0 {
+		plan.Facts = append(plan.Facts, "No ACL names this role.")
+	}
+	if after.Principals[about[0]].SuperUser {
+		plan.Facts = append(plan.Facts, "The members of this role are super users, who may do everything.")
+	}
+	return plan, after, err
 }
+
+const maxNamedMembers = 5
 
 // AddMembers adds users to a role.
 type AddMembers struct {
 	Membership
-	Yes bool // Do not ask before the anonymous user is added.
+	Yes bool // Do not ask before the anonymous user is added, or a user becomes an administrator.
 }
 
 // Run adds all of the users or none.
-func (a *AddMembers) Run(s *ops.Session) error {
-	if err := cmp.Or(ops.CheckLineEnds(a.Role), ops.CheckLineEnds(a.Users...)); err != nil {
-		return err
-	}
-	members, err := a.Members()
+func (a *AddMembers) Run(s *ops.Session) error { return s.Perform(a, a.Yes) }
+
+// Plan implements ops.Change.
+func (a *AddMembers) Plan(s *ops.Session) (*ops.Plan, error) {
+	members, err := a.members(true)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	client, err := s.Client()
+	client, err := clientFor(s, acl.Alter)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := s.Review(ops.Review{Effects: a.effects(), Question: "Add it?", Yes: a.Yes}); err != nil {
-		return err
+	plan, after, err := planMembers(s, client, acl.MemberChange{Add: members})
+	if err != nil {
+		return nil, err
 	}
-	if err := alterMembers(s, client, acl.MemberChange{Add: members}); err != nil {
-		return err
-	}
-	for _, user := range a.Users {
-		if strings.Contains(user, ",") && !strings.Contains(user, "=") { // A distinguished name has both.
-			s.Note("%s was taken for one user; separate several users with spaces.", quoted(user))
+	plan.Facts = append(plan.Facts, "What the role allows and denies counts for its members at once.")
+	for _, one := range members {
+		switch name := quoted(NameOf(one.Principal)); {
+		case one.Principal == anonymous:
+			plan.Harms = append(plan.Harms,
+				"Every client that has not logged in then has the permissions of role "+quoted(one.Group)+".")
+		case after.Principals[one.Principal].BecomesAdmin:
+			plan.Harms = append(plan.Harms, "Then "+name+" can change all ACLs, users and settings.")
+		case strings.Contains(name, ",") && !strings.Contains(name, "="): // A distinguished name has both.
+			s.Note("%s was taken for one user; separate several users with spaces.", name)
 		}
+		noteUnknown(s, after, one.Principal)
 	}
-	return a.report(s, members, "added to")
+	return plan, nil
 }
 
 // RemoveMembers removes users from a role.
@@ -154,34 +208,33 @@ type RemoveMembers struct {
 	Yes bool // Skip the confirmation.
 }
 
-// Run removes all of the users or none. A user who is no member is an error: the name may be misspelt.
-func (r *RemoveMembers) Run(s *ops.Session) error {
-	members, err := r.Members()
+// Run removes all of the users or none.
+func (r *RemoveMembers) Run(s *ops.Session) error { return s.Perform(r, r.Yes) }
+
+// Plan refuses a user who is no member, since the name may be misspelt.
+func (r *RemoveMembers) Plan(s *ops.Session) (*ops.Plan, error) {
+	members, err := r.members(false)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	client, err := s.Client()
+	client, err := clientFor(s, acl.Alter)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	group := groupOf(r.Role)
 	stored, err := findMembers(s, client, acl.Member{Group: group})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, one := range members {
 		if !slices.Contains(stored, one) {
-			return fmt.Errorf("%s is no stored member of role %s, so nothing was removed; role list shows who is",
+			return nil, fmt.Errorf("%s is no stored member of role %s, so nothing was removed; role list shows who is",
 				quoted(who(one.Principal)), quoted(group))
 		}
 	}
-	question := fmt.Sprintf("Remove %s from role %s?",
-		show.Counted(len(members), "user", "users"), quoted(group))
-	if err := s.Confirm(r.Yes, question); err != nil {
-		return err
-	}
-	if err := alterMembers(s, client, acl.MemberChange{Remove: members}); err != nil {
-		return err
-	}
-	return r.report(s, members, "removed from")
+	plan, _, err := planMembers(s, client, acl.MemberChange{Remove: members})
+	plan.Final = true
+	plan.Facts = append(plan.Facts,
+		"What the role allows and denies stops counting, unless the OAuth token of the user names the role.")
+	return plan, err
 }

@@ -14,7 +14,8 @@ func TestSubjectRulesThatCannotMatchAreRefused(t *testing.T) {
 	for _, wrong := range [][2]string{
 		{"create", "a"}, {"alter", "a"}, {"group", "a"}, {"admin", "a"}, {"read", ""}, {"read", "*-value"}, {"read", ":.:a"}, {"read", "a\r"},
 	} {
-		if _, _, err := (&Purpose{Who: "ann", What: wrong[0], Subjects: wrong[1:]}).Plan(true); err == nil {
+		// A refusal comes before the session is used.
+		if _, err := (&Deny{Purpose: Purpose{Who: "ann", What: wrong[0], Subjects: wrong[1:]}}).Plan(nil); err == nil {
 			t.Errorf("%q is accepted", wrong)
 		}
 	}

@@ -28,7 +28,7 @@ func describeTagged(s *ops.Session, client *kgo.Client, tag acl.Tag, value, resu
 		return nil, err
 	}
 	err = ops.ErrorOf(answer.ErrorCode, answer.ErrorMessage)
-	if tag == acl.ExplainTag && errors.Is(err, kerr.SecurityDisabled) {
+	if tag != acl.MembersTag && errors.Is(err, kerr.SecurityDisabled) {
 		return nil, errors.Join(errNoRoles, err)
 	}
 	data, found := tag.Find(&answer.UnknownTags)

@@ -105,40 +105,71 @@ func (l *ListUsers) Run(s *ops.Session) error {
 type SetUser struct {
 	Name string
 	Only string // The only SCRAM mechanism to keep. Empty means both.
+	New  bool   // Refuse a user that exists.
 
 	Password string
 	// ReadPassword, if it is not nil, replaces Password. It is called once the cluster has been reached.
 	ReadPassword func() (string, error)
 }
 
-// Run sets or deletes the credential of every mechanism, so that a user never keeps two different passwords.
-func (u *SetUser) Run(s *ops.Session) error {
+// Run sets the password.
+func (u *SetUser) Run(s *ops.Session) error { return s.Perform(u, false) }
+
+// Plan implements ops.Change. It normalises Name.
+func (u *SetUser) Plan(s *ops.Session) (*ops.Plan, error) {
 	only := strings.ToUpper(strings.TrimSpace(u.Only))
 	if only != "" && only != kadm.ScramSha256.String() && only != kadm.ScramSha512.String() {
-		return ops.Misuse("--only: %s is neither SCRAM-SHA-256 nor SCRAM-SHA-512", quoted(u.Only))
+		return nil, ops.Misuse("--only: %s is neither SCRAM-SHA-256 nor SCRAM-SHA-512", quoted(u.Only))
 	}
 	if err := cmp.Or(checkLength(u.Name), ops.CheckLineEnds(u.Name)); err != nil {
-		return err
+		return nil, err
 	}
-	client, err := s.Admin() // Connect first, so that nobody types a password in vain.
+	connection, err := clientFor(s, acl.Alter) // Connect first, so that nobody types a password in vain.
 	if err != nil {
-		return err
+		return nil, err
+	}
+	client := kadm.NewClient(connection)
+	name, err := storedName(s, client, u.Name)
+	if err != nil {
+		return nil, err
+	}
+	plan := &ops.Plan{Done: "User " + name + " has the new password."}
+	var before holdings
+	if u.Name = name; !s.Lacks(acl.Describe, acl.Cluster) {
+		switch _, err := usersNamed(s, client, []string{name}); {
+		case errors.Is(err, errNoUser):
+			before, plan.Done = holdingsOf(s, name), "User "+name+" was created."
+		case err == nil && u.New:
+			return nil, ops.Misuse("there is a user %s already", name)
+		}
 	}
 	password := u.Password
 	if u.ReadPassword != nil {
 		if password, err = u.ReadPassword(); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if password == "" {
-		return ops.Misuse("the password is empty")
+		return nil, ops.Misuse("the password is empty")
 	}
-	var before holdings
-	if !s.Lacks(acl.Describe, acl.Cluster) {
-		if _, err := usersNamed(s, client, []string{u.Name}); errors.Is(err, errNoUser) {
-			before = holdingsOf(s, u.Name)
+	plan.Send = func() error { return u.send(s, client, only, password, before) }
+	return plan, nil
+}
+
+// storedName returns the name of a user as UserName normalises it, unless a user has the very name that was
+// typed. Other tools can create one such as "User:ann".
+func storedName(s *ops.Session, client *kadm.Client, typed string) (string, error) {
+	name, err := UserName(typed)
+	if name != typed && typed != "" {
+		if _, err := usersNamed(s, client, []string{typed}); err == nil {
+			return typed, nil
 		}
 	}
+	return name, err
+}
+
+// send sets or deletes the credential of every mechanism, so that a user never keeps two different passwords.
+func (u *SetUser) send(s *ops.Session, client *kadm.Client, only, password string, before holdings) error {
 	result := User{Name: u.Name}
 	for _, mechanism := range changeOrder(ownCredential(s, client, u.Name), only) {
 		if only != "" && only != mechanism.String() {
@@ -219,7 +250,7 @@ func alteredUser(answers kadm.AlteredUserSCRAMs, err error) error {
 	for _, one := range answers {
 		return ops.Refused(one.Err, one.ErrMessage)
 	}
-	return errors.New("the cluster did not say whether it was done")
+	return ops.ErrNoAnswer
 }
 
 // DeleteUsers deletes all SCRAM credentials of users.
@@ -229,19 +260,35 @@ type DeleteUsers struct {
 }
 
 // Run shows the users, asks, and deletes them.
-func (d *DeleteUsers) Run(s *ops.Session) error {
-	client, err := s.Admin()
+func (d *DeleteUsers) Run(s *ops.Session) error { return s.Perform(d, d.Yes) }
+
+// Plan implements ops.Change.
+func (d *DeleteUsers) Plan(s *ops.Session) (*ops.Plan, error) {
+	connection, err := clientFor(s, acl.Alter)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	users, err := usersNamed(s, client, d.Names)
-	if err != nil {
-		return err
-	}
-	if !s.JSON {
-		if err := printUsers(s, users); err != nil {
-			return err
+	client, names := kadm.NewClient(connection), make([]string, len(d.Names))
+	for i, typed := range d.Names {
+		if names[i], err = storedName(s, client, typed); err != nil {
+			return nil, err
 		}
+	}
+	users, err := usersNamed(s, client, names)
+	if err != nil {
+		return nil, err
+	}
+	named := ops.Named(names, "user", "users")
+	plan := &ops.Plan{
+		Question: "Delete " + named + "?", Verb: "Delete", Final: true, State: show.Digest(users),
+		Done: named + " was deleted.", Facts: []string{
+			"The password is gone, and so are the connections, unless access.disconnect_revoked is off.",
+			"Permissions and quotas stay, and count for a new user of the same name.",
+			"Roles stay until such a user is created.",
+		},
+	}
+	if shown := slices.Clone(users); !s.JSON {
+		plan.Print = func() error { return printUsers(s, shown) }
 	}
 	if i := slices.IndexFunc(users, func(one User) bool { return s.LoginOf(one.Name) != "" }); i >= 0 {
 		own := users[i]
@@ -249,9 +296,12 @@ func (d *DeleteUsers) Run(s *ops.Session) error {
 		s.Note("Warning: you are logged in as %s. Once that user is deleted, only another administrator "+
 			"can create it again.", quoted(own.Name))
 	}
-	if err := s.Confirm(d.Yes, "Delete "+show.Counted(len(users), "user", "users")+"?"); err != nil {
-		return err
-	}
+	plan.Send = func() error { return deleteUsers(s, client, users) }
+	_, err = preview(s, connection, plan, acl.Proposal{DeleteUsers: names})
+	return plan, err
+}
+
+func deleteUsers(s *ops.Session, client *kadm.Client, users []User) error {
 	deleted, problems := []User{}, []error(nil)
 	for _, one := range users {
 		if err := deleteUser(s, client, one); err != nil {

@@ -22,12 +22,6 @@ type Loss struct {
 	Lag       *int64 `json:"lag"`
 }
 
-// Plan returns what Run would delete, and changes nothing.
-func (d *Delete) Plan(s *ops.Session) ([]Loss, error) {
-	_, groups, err := d.prepare(s)
-	return lossesOf(groups), err
-}
-
 // prepare describes the groups, and fails if one of them has members.
 func (d *Delete) prepare(s *ops.Session) (*cluster, []*Group, error) {
 	c, err := connect(s)
@@ -46,22 +40,42 @@ func (d *Delete) prepare(s *ops.Session) (*cluster, []*Group, error) {
 }
 
 // Run shows what is lost and deletes the groups.
-func (d *Delete) Run(s *ops.Session) error {
+func (d *Delete) Run(s *ops.Session) error { return s.Perform(d, d.Yes) }
+
+// Plan implements ops.Change.
+func (d *Delete) Plan(s *ops.Session) (*ops.Plan, error) {
 	c, groups, err := d.prepare(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := printLosses(s, lossesOf(groups)); err != nil {
-		return err
+	var names []string
+	state := ""
+	for _, one := range groups {
+		names = append(names, one.Name)
+		state = show.Digest(state, one.Name)
+		for _, position := range one.Positions {
+			state = show.Digest(state, position.Topic, position.Partition, offsetText(position.Offset))
+		}
 	}
-	question := "Delete " + show.Counted(len(groups), "group", "groups") + " and forget these positions?"
-	if err := s.Confirm(d.Yes, question); err != nil {
-		return err
+	losses, named := lossesOf(groups), ops.Named(names, "group", "groups")
+	plan := &ops.Plan{
+		Question: "Delete " + named + "?", Verb: "Delete", Final: true, State: state, Done: named + " was deleted.",
+		Facts: []string{"It has no committed offsets."},
+		Table: ops.Table{Head: []string{"Topic", "Committed offsets"}, Texts: 1},
+		Print: func() error { return printLosses(s, losses) },
+		Send:  func() error { return c.deleteGroups(names) },
 	}
-	names := make([]string, len(groups))
-	for i, one := range groups {
-		names[i] = one.Name
+	for _, loss := range losses {
+		if loss.Positions > 0 {
+			plan.Table.Rows = append(plan.Table.Rows, []string{loss.Topic, show.Count(int64(loss.Positions))})
+			plan.Facts = []string{"Its committed offsets are deleted. Consumers that join it again start where " +
+				"their auto.offset.reset says, by default at the latest offset."}
+		}
 	}
+	return plan, nil
+}
+
+func (c *cluster) deleteGroups(names []string) error {
 	answers, err := c.admin.DeleteGroups(c.ctx, names...)
 	if err != nil {
 		return err
@@ -72,7 +86,7 @@ func (d *Delete) Run(s *ops.Session) error {
 			failed = append(failed, fmt.Errorf("group %s: %w", show.Text(one.Group), one.Err))
 		}
 	}
-	s.Note("deleted %s", show.Counted(len(names)-len(failed), "group", "groups"))
+	c.session.Note("deleted %s", show.Counted(len(names)-len(failed), "group", "groups"))
 	return errors.Join(failed...)
 }
 

@@ -35,17 +35,55 @@ type Move struct {
 	Repeated  int64  `json:"repeated"` // offsets that it will read again
 }
 
-// Plan returns the moves that Run would make, and changes nothing. It fails if there are none.
-func (k *Seek) Plan(s *ops.Session) ([]Move, error) {
-	_, _, moves, err := k.prepare(s)
-	return moves, cmp.Or(err, k.requireMoves(moves))
+// Run shows the moves and makes them.
+func (k *Seek) Run(s *ops.Session) error { return s.Perform(k, k.Yes) }
+
+// Plan implements ops.Change.
+func (k *Seek) Plan(s *ops.Session) (*ops.Plan, error) {
+	c, g, moves, err := k.prepare(s)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(moves) == 0:
+		return nil, fmt.Errorf("group %s has no position to move; --topic gives it one", show.Text(k.Group))
+	}
+	plan := &ops.Plan{
+		Question: "Reset the offsets of group " + g.Name + "?", Verb: "Reset offsets", Final: true,
+		Table: ops.Table{Texts: 1, Head: []string{
+			"Topic", "Partition", "Current offset", "New offset", "Offsets skipped", "Offsets repeated",
+		}},
+		Print: func() error { return printMoves(s, moves) },
+		Send:  func() error { return c.commit(g, moves) },
+		Done:  "The offsets of group " + g.Name + " were reset.",
+	}
+	var skipped, repeated int64
+	for _, m := range moves {
+		skipped, repeated = skipped+m.Skipped, repeated+m.Repeated
+		plan.State = show.Digest(plan.State, m.Topic, m.Partition, offsetText(m.Now))
+		plan.Table.Rows = append(plan.Table.Rows, []string{
+			m.Topic, fmt.Sprint(m.Partition), offsetText(m.Now), show.Count(m.Then), show.Count(m.Skipped),
+			show.Count(m.Repeated),
+		})
+	}
+	if skipped > 0 {
+		plan.Facts = append(plan.Facts,
+			"At most "+show.Counted(skipped, "record", "records")+" will be skipped: the group does not read them.")
+	}
+	if repeated > 0 {
+		plan.Facts = append(plan.Facts,
+			"At most "+show.Counted(repeated, "record", "records")+" will be read again.")
+	}
+	if !slices.ContainsFunc(moves, func(m Move) bool { return m.Now == nil || *m.Now != m.Then }) {
+		plan.Facts = []string{"The group already has these offsets."}
+	}
+	return plan, nil
 }
 
-func (k *Seek) requireMoves(moves []Move) error {
-	if len(moves) == 0 {
-		return fmt.Errorf("group %s has no position to move; --topic gives it one", show.Text(k.Group))
+func offsetText(offset *int64) string {
+	if offset == nil {
+		return none
 	}
-	return nil
+	return show.Count(*offset)
 }
 
 func (k *Seek) prepare(s *ops.Session) (*cluster, *Group, []Move, error) {
@@ -91,21 +129,6 @@ func (c *cluster) noteBlockedMoves(moves []Move) {
 	}
 	transactions.Note(c.session, blocked, "Moving the group does not get it past the transaction: it gets no "+
 		"committed records until that ends, and skips those before its new offset.")
-}
-
-// Run shows the moves and makes them.
-func (k *Seek) Run(s *ops.Session) error {
-	c, g, moves, err := k.prepare(s)
-	if err != nil {
-		return err
-	}
-	if err := cmp.Or(printMoves(s, moves), k.requireMoves(moves)); err != nil {
-		return err
-	}
-	if err := s.Confirm(k.Yes, fmt.Sprintf("Move group %s?", show.Text(g.Name))); err != nil {
-		return err
-	}
-	return c.commit(g, moves)
 }
 
 // emptyGroup returns the named group if it has no members, so that its offsets may be changed. If mayBeNew is

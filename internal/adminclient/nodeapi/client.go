@@ -255,6 +255,17 @@ func (a *Client) Change(ctx context.Context, change admin.Change) (admin.Changed
 	return a.Do(ctx, http.MethodPost, change.Action().Path, change)
 }
 
+// Preview asks what a change would do. The error says why it is not possible. A node of the last release has
+// no previews, so during an upgrade only what holds for every cluster is known.
+func (a *Client) Preview(ctx context.Context, change admin.Change) (preview admin.Preview, err error) {
+	action := change.Action()
+	err = a.do(ctx, http.MethodPost, action.PreviewPath(), change, &preview)
+	if refused, is := errors.AsType[*RefusedError](err); is && refused.Code == http.StatusNotFound {
+		return action.Preview, nil
+	}
+	return preview, err
+}
+
 // Do sends a request whose response is an admin.Changed. A status other than 200 or 202 is a *RefusedError.
 func (a *Client) Do(ctx context.Context, method, path string, request any) (admin.Changed, error) {
 	var changed admin.Changed

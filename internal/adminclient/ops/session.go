@@ -20,8 +20,7 @@ type Operation interface {
 	Run(*Session) error
 }
 
-// Session is what the command line or the console provides to an operation. Only May and Reviewer are
-// optional.
+// Session is what the command line or the console provides to an operation. Only May and Ask are optional.
 type Session struct {
 	Context       context.Context
 	*show.Printer           // It receives the result, as tables or as JSON.
@@ -31,11 +30,9 @@ type Session struct {
 	Client func(more ...kgo.Opt) (*kgo.Client, error)
 	// Registry returns a client for the schema registry, or an error that wraps ErrNoRegistry if there is none.
 	Registry func() (*sr.Client, error)
-	// Confirm is called before a change that cannot be undone, and its error ends the operation. If yes is set,
-	// the user has agreed in advance and Confirm must return nil.
-	Confirm func(yes bool, question string) error
-	// Reviewer carries out Session.Review. It is nil if the creator of the session has asked already.
-	Reviewer func(Review) error
+	// Ask gets the consent to a plan that has not been given in advance, and reports whether it has asked a
+	// person. Its error ends the change. The console asks on a page, and leaves Ask nil.
+	Ask func(*Plan) (asked bool, err error)
 	// LoginOf returns the SASL mechanism with which the clients have authenticated as user, or "".
 	LoginOf func(user string) string
 	// May checks a permission of the user without a request. It is nil where the ACLs are not known.

@@ -27,31 +27,40 @@ type deletion struct {
 }
 
 // Run names the versions, asks, and deletes them.
-func (d *Delete) Run(s *ops.Session) error {
+func (d *Delete) Run(s *ops.Session) error { return s.Perform(d, d.Yes) }
+
+// Plan implements ops.Change.
+func (d *Delete) Plan(s *ops.Session) (*ops.Plan, error) {
 	subject, err := openSubject(s, d.Subject)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := subject.refuseAlias(s.Context); err != nil {
-		return err
+		return nil, err
 	}
-	versions, anyActive, err := d.plan(s.Context, subject)
+	versions, anyActive, err := d.chosen(s.Context, subject)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	question, outcome := "Soft-delete %s? Records stay readable.", "soft-deleted"
+	question := "Soft-delete %s? Records stay readable."
 	if d.Permanent {
-		question, outcome = "Permanently delete %s? Records may become unreadable for good.", "permanently deleted"
+		question = "Permanently delete %s? Records may become unreadable for good."
 	}
-	if err := s.Confirm(d.Yes, fmt.Sprintf(question, d.describe(versions))); err != nil {
-		return err
-	}
+	return &ops.Plan{
+		Question: fmt.Sprintf(question, d.describe(versions)), Final: true, State: show.Digest(versions, anyActive),
+		Send: func() error { return d.send(s, subject, versions, anyActive) },
+	}, nil
+}
+
+func (d *Delete) send(s *ops.Session, subject *subject, versions []int, anyActive bool) (err error) {
 	if anyActive { // The API deletes permanently only what is soft-deleted.
 		if versions, err = d.request(s.Context, subject, versions, sr.SoftDelete); err != nil {
 			return err
 		}
 	}
+	outcome := "soft-deleted"
 	if d.Permanent {
+		outcome = "permanently deleted"
 		if versions, err = d.request(s.Context, subject, versions, sr.HardDelete); err != nil {
 			return fmt.Errorf("the soft deletion is done, but the permanent one has failed: %w", err)
 		}
@@ -62,9 +71,9 @@ func (d *Delete) Run(s *ops.Session) error {
 	return s.Line("%s %s", outcome, d.describe(versions))
 }
 
-// plan returns the versions to delete, and reports whether any of them is not yet soft-deleted. It resolves
+// chosen returns the versions to delete, and reports whether any of them is not yet soft-deleted. It resolves
 // "latest" once, since that word means another version after the soft deletion.
-func (d *Delete) plan(ctx context.Context, subject *subject) (versions []int, anyActive bool, err error) {
+func (d *Delete) chosen(ctx context.Context, subject *subject) (versions []int, anyActive bool, err error) {
 	version, err := ParseVersion(d.Version)
 	if err != nil {
 		return nil, false, err

@@ -48,22 +48,52 @@ type alteration struct {
 	planned []changed
 }
 
-// Run validates all changes with the cluster before it applies any, so that a mistake changes nothing. It
-// has the user review those that delete records or protect them less.
-func (c *Set) Run(s *ops.Session) error {
+// Run makes the changes.
+func (c *Set) Run(s *ops.Session) error { return s.Perform(c, c.Yes) }
+
+// Plan validates all changes with the cluster, so that a mistake in one of them changes nothing.
+func (c *Set) Plan(s *ops.Session) (*ops.Plan, error) {
 	a, err := c.validate(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if s.Reviewer != nil {
-		question := "Change " + show.Counted(len(a.topics), "topic", "topics") + "?"
-		effects, deletes := a.effects(s)
-		review := ops.Review{Effects: effects, Question: question, Mild: !deletes, Yes: c.Yes}
-		if err := s.Review(review); err != nil {
-			return err
+	names := namesOf(a.topics)
+	plan := &ops.Plan{}
+	plan.Question, plan.Verb = a.question(c.Partitions)
+	logs, cancel := newLogCounter(s, a.client, a.topics)
+	defer cancel()
+	var lines []string
+	for i, topic := range a.topics {
+		addEffects(plan, topic, a.alter, a.current[topic.Topic], logs)
+		changes := a.planned[i].lines(s)
+		lines, plan.State = append(lines, changes...), show.Digest(plan.State, topic.ID, changes)
+	}
+	if plan.Done = "Topic " + strings.Join(lines, "; ") + "."; plan.Asks() {
+		plan.Word = names[0]
+	}
+	if len(a.small) > 0 {
+		plan.Facts = []string{
+			"There can never be fewer again.",
+			"New records with a key may go to another partition than older ones with the same key.",
 		}
 	}
-	err = a.send(s.Context, int(c.Partitions), a.client.AlterTopicConfigs, a.client.UpdatePartitions)
+	plan.Send = func() error { return a.apply(s, c.Partitions, lines) }
+	return plan, nil
+}
+
+func (a *alteration) question(partitions int32) (question, verb string) {
+	switch first := a.topics[0]; {
+	case len(a.topics) == 1 && len(a.alter) == 1 && len(a.small) == 0:
+		return "Change " + a.alter[0].Name + " of " + first.Topic + "?", "Change"
+	case len(a.topics) == 1 && len(a.alter) == 0 && len(a.small) == 1:
+		more := show.Counted(int(partitions)-len(first.Partitions), "partition", "partitions")
+		return "Add " + more + " to " + first.Topic + "?", "Add"
+	}
+	return "Change " + ops.Named(namesOf(a.topics), "topic", "topics") + "?", "Change"
+}
+
+func (a *alteration) apply(s *ops.Session, partitions int32, lines []string) error {
+	err := a.send(s.Context, int(partitions), a.client.AlterTopicConfigs, a.client.UpdatePartitions)
 	if err != nil {
 		return err
 	}
@@ -71,8 +101,8 @@ func (c *Set) Run(s *ops.Session) error {
 	if s.JSON {
 		return s.Value(a.planned)
 	}
-	for _, topic := range a.planned {
-		if err := topic.print(s); err != nil {
+	for _, line := range lines {
+		if err := s.Line("%s", show.Text(line)); err != nil {
 			return err
 		}
 	}
@@ -80,16 +110,6 @@ func (c *Set) Run(s *ops.Session) error {
 		s.Note("From now on records with a key may go to another partition than older ones with the same key.")
 	}
 	return nil
-}
-
-// Effects validates the changes, and returns what Run would have the user review.
-func (c *Set) Effects(s *ops.Session) ([]string, error) {
-	a, err := c.validate(s)
-	if err != nil {
-		return nil, err
-	}
-	effects, _ := a.effects(s)
-	return effects, nil
 }
 
 func (c *Set) validate(s *ops.Session) (*alteration, error) {
@@ -118,21 +138,11 @@ func (c *Set) validate(s *ops.Session) (*alteration, error) {
 	if len(a.alter) > 0 { // Who may change configs need not be allowed to see them.
 		a.current, _ = configsOf(s.Context, a.client, namesOf(a.topics))
 	}
-	if a.planned, err = plan(a.topics, a.current, a.alter, c.Partitions); err != nil {
+	if a.planned, err = changesOf(a.topics, a.current, a.alter, c.Partitions); err != nil {
 		return nil, err
 	}
 	return a, a.send(s.Context, int(c.Partitions), a.client.ValidateAlterTopicConfigs,
 		a.client.ValidateUpdatePartitions)
-}
-
-func (a *alteration) effects(s *ops.Session) (effects []string, deletes bool) {
-	logs, cancel := newLogCounter(s, a.client, a.topics)
-	defer cancel()
-	for _, topic := range a.topics {
-		more, loses := effectsOf(topic, a.alter, a.current[topic.Topic], logs)
-		effects, deletes = append(effects, more...), deletes || loses
-	}
-	return effects, deletes
 }
 
 // alterations returns the changes of configs.
@@ -175,8 +185,8 @@ func (c *Set) smaller(topics []kadm.TopicDetail) ([]string, error) {
 	return small, errors.Join(problems...)
 }
 
-// plan describes what will change.
-func plan(
+// changesOf describes what will change.
+func changesOf(
 	topics []kadm.TopicDetail, now map[string][]Config, alter []kadm.AlterConfig, partitions int32,
 ) ([]changed, error) {
 	planned := make([]changed, len(topics))
@@ -251,25 +261,20 @@ func added(answers kadm.CreatePartitionsResponses, err error) error {
 	return errors.Join(problems...)
 }
 
-// print writes one line for each change.
-func (c *changed) print(s *ops.Session) error {
-	if c.Partitions != nil {
-		err := s.Line("%s has %s partitions, had %s", c.Name, c.Partitions.After, *c.Partitions.Before)
-		if err != nil {
-			return err
-		}
-	}
-	if len(c.Configs) == 0 && c.Partitions == nil {
-		return s.Line("%s has so many partitions already", c.Name)
+// lines returns a line for each change.
+func (c *changed) lines(s *ops.Session) (lines []string) {
+	switch {
+	case c.Partitions != nil:
+		lines = []string{c.Name + " has " + c.Partitions.After + " partitions, had " + *c.Partitions.Before}
+	case len(c.Configs) == 0:
+		lines = []string{c.Name + " has so many partitions already"}
 	}
 	for _, one := range c.Configs {
 		line := fmt.Sprintf("%s: %s is %s", c.Name, one.Key, s.ConfigText(one.Key, one.After))
 		if one.Before != nil {
 			line += ", was " + s.ConfigText(one.Key, *one.Before)
 		}
-		if err := s.Line("%s", show.Text(line)); err != nil {
-			return err
-		}
+		lines = append(lines, line)
 	}
-	return nil
+	return lines
 }

@@ -58,11 +58,19 @@ var weakenings = []harm{
 	}},
 }
 
-// effectsOf returns a sentence for each harm that valid changes do to a topic. deletes says that stored
-// records may be lost. current has the present configs, and is nil if the user may not read them.
-func effectsOf(
-	topic kadm.TopicDetail, alter []kadm.AlterConfig, current []Config, logs *logCounter,
-) (effects []string, deletes bool) {
+// addEffects adds a sentence to a plan for each harm that valid changes do to a topic. It is only a warning
+// unless stored records may be lost. current has the present configs, and is nil if the user may not read
+// them.
+func addEffects(
+	plan *ops.Plan, topic kadm.TopicDetail, alter []kadm.AlterConfig, current []Config, logs *logCounter,
+) {
+	add := func(deletes bool, clause string) {
+		if sentence := "Topic " + topic.Topic + " " + clause + "."; deletes {
+			plan.Harms = append(plan.Harms, sentence)
+		} else {
+			plan.Warnings = append(plan.Warnings, sentence)
+		}
+	}
 	c := configChange{topic: topic, before: map[string]string{}, logs: logs}
 	for _, config := range current {
 		c.before[config.Key] = config.Value
@@ -84,16 +92,14 @@ func effectsOf(
 		switch {
 		case !slices.ContainsFunc(alter, causes):
 		case current == nil:
-			unknown := "Topic " + topic.Topic + " may lose records or protection; its configs cannot be read."
-			return []string{unknown}, i < len(losses)
+			add(i < len(losses), "may lose records or protection; its configs cannot be read")
+			return
 		default:
 			if clause := h.describe(&c); clause != "" {
-				effects = append(effects, "Topic "+topic.Topic+" "+clause+".")
-				deletes = deletes || i < len(losses) && !logs.isEmpty(topic)
+				add(i < len(losses) && !logs.isEmpty(topic), clause)
 			}
 		}
 	}
-	return effects, deletes
 }
 
 func when(holds bool, clause string) string {

@@ -14,16 +14,9 @@ import (
 	"github.com/chronik-go/chronik/internal/show"
 )
 
-const (
-	// countTimeout limits all counting for one change. After it, a topic is reported as one that may lose
-	// records.
-	countTimeout = 6 * time.Second
-
-	// A retention below these limits has an effect even if no record is beyond it yet, because its unit has
-	// probably been left out.
-	shortRetention = time.Hour
-	smallRetention = 1 << 20
-)
+// countTimeout limits all counting for one change. After it, a topic is reported as one that may lose
+// records.
+const countTimeout = 6 * time.Second
 
 // logCounter looks at the logs of the topics of one change. It sends each request once, and only if it is
 // needed. What a request has not answered is unknown.
@@ -73,7 +66,7 @@ func (l *logCounter) isEmpty(topic kadm.TopicDetail) bool {
 // olderThan counts the offsets of a topic before the first record that a retention keeps.
 func (l *logCounter) olderThan(topic kadm.TopicDetail, millis int64) (records int64, known bool) {
 	listed, asked := l.firstKept[millis]
-	if !asked {
+	if !asked && len(topic.Partitions) > 0 { // A topic that is to be created has none.
 		since := max(time.Now().UnixMilli()-millis, 0) // A negative time would ask for the start or the end.
 		listed, _ = l.client.ListOffsetsAfterMilli(l.session.Context, since, namesOf(l.topics)...)
 		l.firstKept[millis] = listed
@@ -91,7 +84,7 @@ func (l *logCounter) olderThan(topic kadm.TopicDetail, millis int64) (records in
 
 // above sums the bytes by which the partitions of a topic exceed a size.
 func (l *logCounter) above(topic kadm.TopicDetail, limit int64) (bytes int64, known bool) {
-	if l.sizes == nil {
+	if l.sizes == nil && len(topic.Partitions) > 0 {
 		if l.sizes, _ = takeSample(l.session, l.client, l.topics); l.sizes == nil {
 			l.sizes = new(sample)
 		}
@@ -131,7 +124,7 @@ func (c *configChange) lossByAge() string {
 	case records > 0:
 		return "loses its records that are older than " + age + ": " + show.RecordsAtMost(records) + " now"
 	}
-	return when(millis < shortRetention.Milliseconds(), "loses each record once it is older than "+age)
+	return when(kafkaconfig.IsShortRetention(millis, -1), "loses each record once it is older than "+age)
 }
 
 func (c *configChange) lossBySize() string {
@@ -147,5 +140,5 @@ func (c *configChange) lossBySize() string {
 	case bytes > 0:
 		return clause + ": about " + show.Bytes(bytes) + " now"
 	}
-	return when(limit < smallRetention, clause)
+	return when(kafkaconfig.IsShortRetention(-1, limit), clause)
 }

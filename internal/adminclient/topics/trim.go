@@ -41,52 +41,62 @@ func (t *trimming) String() string {
 }
 
 // Run shows the plan, asks, and deletes the planned records. Records that arrive meanwhile are kept.
-func (t *Trim) Run(s *ops.Session) error {
+func (t *Trim) Run(s *ops.Session) error { return s.Perform(t, t.Yes) }
+
+// Plan implements ops.Change.
+func (t *Trim) Plan(s *ops.Session) (*ops.Plan, error) {
 	before, err := ops.ParsePosition(t.Before, time.Now())
 	switch {
 	case err != nil:
-		return fmt.Errorf("--before: %w", err)
+		return nil, fmt.Errorf("--before: %w", err)
 	case len(t.Topics) == 0:
-		return ops.Misuse("no topic is named")
+		return nil, ops.Misuse("no topic is named")
 	case before.Kind == ops.AtDefault:
-		return ops.Misuse("say which records to delete: --before OFFSET, --before TIME or --all")
+		return nil, ops.Misuse("say which records to delete: --before OFFSET, --before TIME or --all")
 	}
 	client, err := s.Admin()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	found, err := matchUnguarded(s, client, t.Topics, guardTest(s, client))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	plan, err := t.listLogs(s, client, found)
+	logs, err := t.listLogs(s, client, found)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := planTrim(s, client, namesOf(found), plan, before); err != nil {
-		return err
+	if err := planTrim(s, client, namesOf(found), logs, before); err != nil {
+		return nil, err
 	}
-	err = refuseUntrimmable(s, client, found, plan)
-	if err := noteTrimmedTransactions(s, found, plan); err != nil {
-		return err
+	refused := refuseUntrimmable(s, client, found, logs)
+	if err := noteTrimmedTransactions(s, found, logs); err != nil {
+		return nil, err
+	}
+	changes := slices.DeleteFunc(slices.Clone(logs), func(one *trimming) bool { return one.Records == 0 })
+	plan := &ops.Plan{
+		Question: "Delete " + trimSummary(s.Printer, changes) + "?", Final: len(changes) > 0 && !t.DryRun,
+		Send: func() error { return errors.Join(refused, t.send(s, client, logs, changes)) },
+	}
+	for _, topic := range found {
+		plan.State = show.Digest(plan.State, topic.Topic, topic.ID)
 	}
 	if !s.JSON {
-		if err := printTrimPlan(s, plan); err != nil {
-			return err
-		}
+		plan.Print = func() error { return printTrimPlan(s, logs) }
 	}
-	changes := slices.DeleteFunc(slices.Clone(plan), func(one *trimming) bool { return one.Records == 0 })
+	return plan, nil
+}
+
+// send carries out the changes, which are those of the logs that lose records, and prints the result.
+func (t *Trim) send(s *ops.Session, client *kadm.Client, logs, changes []*trimming) (err error) {
 	if len(changes) > 0 && !t.DryRun {
-		if err := s.Confirm(t.Yes, "Delete "+trimSummary(s.Printer, changes)+"?"); err != nil {
-			return err
-		}
-		err = errors.Join(err, deleteRecords(s, client, changes))
+		err = deleteRecords(s, client, changes)
 	}
-	if s.JSON {
-		return errors.Join(err, s.Value(plan))
-	}
-	if t.DryRun {
-		return errors.Join(err, s.Line("%s would be deleted", trimSummary(s.Printer, changes)))
+	switch {
+	case s.JSON:
+		return errors.Join(err, s.Value(logs))
+	case t.DryRun:
+		return s.Line("%s would be deleted", trimSummary(s.Printer, changes))
 	}
 	done := slices.DeleteFunc(changes, func(one *trimming) bool { return !one.Trimmed })
 	return errors.Join(err, s.Line("%s deleted", trimSummary(s.Printer, done)))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -32,12 +33,11 @@ type Abort struct {
 	Hanging   bool          // Abort the producer's hanging transaction, and not the coordinator's.
 	Force     bool          // Also if the cluster cannot ensure that no other transaction is hit.
 	OlderThan time.Duration // Refuse a younger transaction.
-	Seen      string        // If it is set, refuse a transaction with another Fingerprint.
 	Yes       bool          // Skip the confirmation.
 }
 
-// Fingerprint identifies an open transaction. That of a hanging one also changes when its producer writes.
-func (t Transaction) Fingerprint() string {
+// fingerprint identifies an open transaction. That of a hanging one also changes when its producer writes.
+func (t Transaction) fingerprint() string {
 	hash := fnv.New64a()
 	fmt.Fprintln(hash, t.State, t.ProducerID, t.ProducerEpoch, t.Started)
 	for _, p := range t.Partitions {
@@ -48,8 +48,8 @@ func (t Transaction) Fingerprint() string {
 	return fmt.Sprintf("%x", hash.Sum64())
 }
 
-// Consequences returns sentences about what the abort of the transaction does.
-func (t Transaction) Consequences() []string {
+// consequences returns sentences about what the abort of the transaction does.
+func (t Transaction) consequences() []string {
 	if t.IsOrphan() {
 		return []string{
 			"Its records in these partitions are discarded, and read_committed consumers go on.",
@@ -62,15 +62,6 @@ func (t Transaction) Consequences() []string {
 		"Its producer is fenced. If that is still running, or means to commit after a restart as Flink does, " +
 			"these records are lost unless it writes them again.",
 	}
-}
-
-// Plan returns the transaction that Run would abort, and changes nothing.
-func (a *Abort) Plan(s *ops.Session) (Transaction, error) {
-	c, err := connect(s)
-	if err != nil {
-		return Transaction{}, err
-	}
-	return a.plan(c, a.Seen)
 }
 
 func (a *Abort) plan(c cluster, seen string) (Transaction, error) {
@@ -92,7 +83,7 @@ func (a *Abort) plan(c cluster, seen string) (Transaction, error) {
 	switch name := show.Text(t.Title()); {
 	case t.State == PrepareCommit, t.State == PrepareAbort:
 		return t, ops.Misuse("the transaction of %s cannot be aborted. %s", name, t.Outlook())
-	case seen != "" && seen != t.Fingerprint():
+	case seen != "" && seen != t.fingerprint():
 		return t, errChanged
 	case t.isYoungerThan(a.OlderThan):
 		return t, fmt.Errorf("nothing was aborted: the transaction of %s has been open for only %s", name, t.Age())
@@ -141,37 +132,55 @@ func (a *Abort) whyNothing(found Found) error {
 }
 
 // Run shows the transaction, asks, and aborts it. It returns nil only once all markers are written.
-func (a *Abort) Run(s *ops.Session) error {
+func (a *Abort) Run(s *ops.Session) error { return s.Perform(a, a.Yes) }
+
+// Plan implements ops.Change.
+func (a *Abort) Plan(s *ops.Session) (*ops.Plan, error) {
 	c, err := connect(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	t, err := a.plan(c, a.Seen)
+	t, err := a.plan(c, "")
 	if err != nil {
-		return err
+		return nil, err
+	}
+	plan := &ops.Plan{
+		Question: "Abort the transaction of " + t.Title() + "?", Verb: "Abort", Word: "abort", Final: true,
+		Facts: append([]string{"It is the " + t.Phrase() + "."}, t.consequences()...),
+		Table: ops.Table{Head: []string{"Topic", "Partition", "Holds back"}, Texts: 1},
+		State: t.fingerprint(), Done: "The transaction was aborted.",
+		Send: func() error { return a.send(c, t) },
+	}
+	for _, p := range t.Partitions {
+		held := "?"
+		if offsets := p.HeldBack(); offsets != nil {
+			held = show.Count(*offsets)
+		}
+		plan.Table.Rows = append(plan.Table.Rows, []string{p.Topic, fmt.Sprint(p.Partition), held})
 	}
 	if !s.JSON {
-		if err := t.print(s); err != nil {
-			return err
+		plan.Print = func() error {
+			defer s.Note("%s", strings.Join(t.consequences(), "\n"))
+			return t.print(s)
 		}
-		s.Note("%s\n%s", t.Consequences()[0], t.Consequences()[1])
 	}
-	if err := s.Confirm(a.Yes, "Abort the transaction of "+show.Text(t.Title())+"?"); err != nil {
-		return err
-	}
+	return plan, nil
+}
+
+func (a *Abort) send(c cluster, t Transaction) (err error) {
 	if a.Hanging {
 		err = a.abortInPartitions(c, t)
 	} else {
 		err = a.abortAtCoordinator(c, t)
 	}
-	if s.JSON {
-		return errors.Join(err, s.Value(struct {
+	if c.session.JSON {
+		return errors.Join(err, c.session.Value(struct {
 			Transaction
 			Aborted bool `json:"aborted"`
 		}{t, err == nil}))
 	}
 	if err == nil {
-		s.Note("aborted the transaction of %s", show.Text(t.Title()))
+		c.session.Note("aborted the transaction of %s", show.Text(t.Title()))
 	}
 	return err
 }
@@ -196,7 +205,7 @@ func (a *Abort) fence(c cluster, t Transaction) error {
 	if !a.Force {
 		return errUntied(t)
 	}
-	if _, err := a.plan(c, t.Fingerprint()); err != nil {
+	if _, err := a.plan(c, t.fingerprint()); err != nil {
 		return err
 	}
 	request := t.initRequest()
@@ -268,7 +277,7 @@ func (c cluster) awaitAbort(t Transaction, decided bool) error {
 // that the transaction hangs, since the question may have been open for long. It stops at the first failure,
 // which may mean that the producer is alive.
 func (a *Abort) abortInPartitions(c cluster, shown Transaction) error {
-	t, err := a.plan(c, shown.Fingerprint())
+	t, err := a.plan(c, shown.fingerprint())
 	if err != nil {
 		return err
 	}
@@ -283,7 +292,7 @@ func (a *Abort) abortInPartitions(c cluster, shown Transaction) error {
 		}
 	}
 	if t.incomplete != nil {
-		return fmt.Errorf("it is aborted in the partitions shown, and may be open in others: %w", t.incomplete)
+		return fmt.Errorf("it is aborted in the partitions shown, and may be open in others: %v", t.incomplete)
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ var consoleRoutes = []consoleRoute{
 	{route: "GET /access/roles", needs: describes},
 	{route: "POST /access/roles join", needs: alters, form: "role={fresh}&users={user}"},
 	{route: "GET /access/quotas", needs: "DescribeConfigs Cluster"},
-	{route: "POST /access/quotas set", needs: quotas, form: "user={user}&write=1GB"},
+	{route: "POST /access/quotas set", needs: "AlterConfigs Cluster", form: "user={user}&write=1GB"},
 	{route: "POST /access/quotas delete", needs: quotas, form: "user={user}", after: "do=set&user={user}&write=1GB"},
 	{route: "GET /tree", needs: describes},
 	{route: "GET /tree/{node}/{actor...}", needs: describes},

@@ -58,6 +58,7 @@ var httpRoutes = map[string]httpRoute{
 	"POST /admin/rebalance":                {needs: alters, status: 409},
 	"POST /admin/raise-copies":             {needs: alters, status: 409},
 	"POST /admin/add-replicas":             {needs: alters, status: 409, body: `{"topics": ["orders"]}`},
+	"POST /admin/preview/{action...}":      {needs: alters, body: `{"through": 1}`},
 	"POST /admin/found":                    {needs: alters, status: 409, body: `{"without": [2]}`},
 	"POST /admin/backup":                   {needs: alters, status: 409},
 	"GET /admin/backups":                   {needs: alters, status: 409},
@@ -100,7 +101,7 @@ func TestEveryAdminRouteNeedsExactlyItsPermission(t *testing.T) {
 					n.t.Errorf("%s has no line in routes_test.go: which permission does it need?", route.Pattern)
 					continue
 				}
-				request := strings.NewReplacer("{$}", "", "{id}", "1", "{name}", "none").Replace(route.Pattern)
+				request := strings.NewReplacer("{$}", "", "{id}", "1", "{name}", "none", "{action...}", "acknowledge").Replace(route.Pattern)
 				if line.needs == "" || line.open && !required {
 					n.expect(distant, request, "", cmp.Or(line.status, 200))
 					n.expect(proxied, request, "", cmp.Or(line.status, 200))

@@ -47,7 +47,7 @@ func New(system *kit.System, node *report.Reporter, metadata, reconciler, partit
 // submitting the request of its admin.Action.
 func (c *Changer) Change(ctx context.Context, change admin.Change) error {
 	action := change.Action()
-	if c.report.Peers == nil && !action.Standalone {
+	if !c.offers(change) {
 		return errStandalone
 	}
 	switch m := change.(type) {
@@ -55,10 +55,6 @@ func (c *Changer) Change(ctx context.Context, change admin.Change) error {
 		return c.giveUp(ctx, m)
 	case admin.AutomaticMoves:
 		return c.setAutomaticMoves(ctx, m)
-	case admin.Rebalance:
-		if !c.report.Reconciles() {
-			return errStandalone
-		}
 	case admin.RemoveNode:
 		return c.remove(ctx, m)
 	case admin.Maintenance:
@@ -74,6 +70,30 @@ func (c *Changer) Change(ctx context.Context, change admin.Change) error {
 		return fmt.Errorf("unknown kind of change %T", change)
 	}
 	return c.submit(ctx, action.Request)
+}
+
+// offers reports whether this kind of node can make a change.
+func (c *Changer) offers(change admin.Change) bool {
+	if _, is := change.(admin.Rebalance); is {
+		return c.report.Reconciles()
+	}
+	return c.report.Peers != nil || change.Action().Standalone
+}
+
+// Check returns why Change would refuse a change, as far as this node can tell without the controller.
+func (c *Changer) Check(change admin.Change) error {
+	request := change.Action().Request
+	switch removal, removes := change.(admin.RemoveNode); {
+	case !c.offers(change):
+		return errStandalone
+	case request == nil || c.isStalled():
+		return nil
+	case removes && c.current.Image().Retired(removal.ID) && c.current.Image().Broker(removal.ID) == nil:
+		return nil
+	case removes:
+		request = c.removalRequest(removal)
+	}
+	return c.current.Check(request)
 }
 
 func (c *Changer) setMaintenance(ctx context.Context, m admin.Maintenance) error {

@@ -53,12 +53,8 @@ func (c *Changer) hasLeftItself(id int32) bool {
 func (c *Changer) remove(ctx context.Context, m admin.RemoveNode) error {
 	ctx, cancel := c.concerning(ctx, m.ID)
 	defer cancel()
-	drain := m.Action().Request
-	request := drain
 	before := c.current.Image().Broker(m.ID)
-	if before == nil { // it is only expected, or has left
-		request = controller.UnregisterBroker{ID: m.ID}
-	}
+	drain, request := m.Action().Request, c.removalRequest(m)
 	err := c.submit(ctx, request)
 	switch code := protocol.CodeOf(err); {
 	case c.hasLeftItself(m.ID):
@@ -68,11 +64,19 @@ func (c *Changer) remove(ctx context.Context, m admin.RemoveNode) error {
 	case code == protocol.RequestTimedOut:
 		return fmt.Errorf("%w: %w", admin.ErrUnderWay, err)
 	case err == nil && request == drain:
-		if err = c.drainOutcome(ctx, m.ID); err != nil && before.ForceAfter > 0 && !m.Force {
+		if err = c.drainOutcome(ctx, m.ID); err != nil && before != nil && before.ForceAfter > 0 && !m.Force {
 			return fmt.Errorf("%w; the removal is no longer forced", err)
 		}
 	}
 	return err
+}
+
+// removalRequest returns what the controller is asked for a removal.
+func (c *Changer) removalRequest(m admin.RemoveNode) any {
+	if c.current.Image().Broker(m.ID) == nil { // It is only expected, or has left.
+		return controller.UnregisterBroker{ID: m.ID}
+	}
+	return m.Action().Request
 }
 
 // drainOutcome returns nil if a draining broker has left, and otherwise an error that says what remains.

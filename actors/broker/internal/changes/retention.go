@@ -50,10 +50,26 @@ func (c *Changer) countLoss(ctx context.Context, plan policy.Plan, result *admin
 		result.Warnings = append(result.Warnings, fmt.Sprintf("This deletes %s on all replicas (%s).",
 			show.RecordsAtMost(result.Records), largest(records)))
 	}
+	if result.Records == 0 && kafkaconfig.IsShortRetention(limit.Millis, limit.Bytes) &&
+		c.haveRecords(ctx, plan.Image, topics) {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("A retention of %s soon deletes the stored records "+
+			"of the topics that have none of their own.", plan.After.Value))
+	}
 	if result.Uncounted > 0 {
 		result.Warnings = append(result.Warnings, fmt.Sprintf("%s cannot be counted in full, and may lose "+
 			"records (%s).", show.Counted(result.Uncounted, "partition", "partitions"), largest(uncounted)))
 	}
+}
+
+// haveRecords reports whether a leader knows of a record in one of the topics.
+func (c *Changer) haveRecords(ctx context.Context, i *image.Image, topics []*image.Topic) bool {
+	counts := c.countOnLeaders(ctx, i, admin.Retention{Millis: 0, Bytes: 0})
+	return slices.ContainsFunc(topics, func(topic *image.Topic) bool {
+		return slices.ContainsFunc(topic.Partitions, func(p image.Partition) bool {
+			count := counts[partitionKey{topic.Name, p.Index}]
+			return count.Records > 0 || count.AtLeast
+		})
+	})
 }
 
 // loweredRetention returns the topics whose retention a plan lowers, and the new limit. They all inherit that

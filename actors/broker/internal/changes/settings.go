@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -85,9 +86,12 @@ func (c *Changer) trySetting(
 	} else if weakening != "" {
 		result.Effects = []string{weakening}
 	}
+	result.State = show.Digest(result.Before.Value, result.After.Value, len(result.Warnings))
 	switch {
 	case request.DryRun:
 		return result, nil
+	case request.State != "" && request.State != result.State:
+		return result, admin.ErrStateChanged
 	case len(result.Warnings) > 0 && !request.Confirm:
 		return result, admin.ErrUnconfirmed
 	}

@@ -16,6 +16,7 @@ import (
 //	MembersTag  CreateAcls without creations: MemberChange  one result
 //	MembersTag  DescribeAcls: a Member as the filter        the same tag: []Member
 //	ExplainTag  DescribeAcls: ExplainRequest                the same tag: Explanation
+//	PreviewTag  DescribeAcls: Proposal                      the same tag: Preview
 //
 // API keys of our own would have to be advertised to every client, and proxies would not pass them on.
 type Tag uint32
@@ -24,6 +25,7 @@ type Tag uint32
 const (
 	MembersTag Tag = 0x4348 + iota
 	ExplainTag
+	PreviewTag
 )
 
 // MaxRequestBytes bounds the value of a tag in a request.
@@ -70,6 +72,33 @@ type Explanation struct {
 	Groups        []string `json:"groups"` // The stored and the claimed ones.
 	DependsOnHost bool     `json:"depends_on_host"`
 	Node          int32    `json:"node"` // The broker whose configuration has counted.
+}
+
+// Proposal asks what a change of ACLs, members or users would lead to. It changes nothing.
+type Proposal struct {
+	Add         []Binding    `json:"add,omitempty"`
+	Remove      []Binding    `json:"remove,omitempty"`
+	Members     MemberChange `json:"members,omitzero"`
+	DeleteUsers []string     `json:"delete_users,omitempty"`
+	About       []string     `json:"about,omitempty"` // the principals that the Preview is to describe
+}
+
+// Preview answers a Proposal. Whoever has ALTER on the cluster can change access.
+type Preview struct {
+	Enforced       bool `json:"enforced"`         // ACLs count.
+	LocksOutCaller bool `json:"locks_out_caller"` // The caller could no longer change access.
+	LocksOutAll    bool `json:"locks_out_all"`    // No user with a password could.
+
+	Principals map[string]PrincipalPreview `json:"principals"`
+}
+
+// PrincipalPreview describes a user or a group.
+type PrincipalPreview struct {
+	Known        bool `json:"known"`         // A password, an ACL, a membership or a setting names it now.
+	SuperUser    bool `json:"super_user"`    // It is one now, by its name or by a group.
+	HasAnonymous bool `json:"has_anonymous"` // It stands for the clients that have not logged in, too.
+	BecomesAdmin bool `json:"becomes_admin"` // It could change access only after the change.
+	HasGroup     bool `json:"has_group"`     // After the change, it may consume in some consumer group.
 }
 
 // Set adds the tag to a message. The value has the type that the table of Tag names.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
@@ -88,4 +89,10 @@ func IsLowerLimit(a, b string) bool {
 		return math.MaxInt64
 	}
 	return limit(a) < limit(b)
+}
+
+// IsShortRetention reports whether a retention is below an hour or 1 MiB, so that its unit has probably been
+// left out. A negative value is unlimited.
+func IsShortRetention(millis, bytes int64) bool {
+	return 0 <= millis && millis < time.Hour.Milliseconds() || 0 <= bytes && bytes < 1<<20
 }

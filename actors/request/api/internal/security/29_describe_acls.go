@@ -14,9 +14,9 @@ import (
 //	2    flexible
 //	3    resources of type USER (KIP-373); earlier versions list them only if the filter names that type
 //
-// It returns ACLs, not permissions: implied ones are not listed. With an acl.Tag it lists members of groups
-// or explains a decision instead.
-func DescribeACLs(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
+// It returns ACLs, not permissions: implied ones are not listed. With an acl.Tag it lists members of groups,
+// explains a decision or previews a change instead.
+func DescribeACLs(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeACLsRequest)
 	response := kmsg.NewPtrDescribeACLsResponse()
 	var err error
@@ -24,6 +24,8 @@ func DescribeACLs(env *request.Env, _ request.Client, r *protocol.Request) kmsg.
 		err = explainDecision(env, data, response)
 	} else if data, found := acl.MembersTag.Find(&body.UnknownTags); found {
 		err = describeMembers(env, data, response)
+	} else if data, found := acl.PreviewTag.Find(&body.UnknownTags); found {
+		err = previewChange(env, client, data, response)
 	} else {
 		err = listACLs(env, body, response)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -23,13 +24,17 @@ import (
 //	6    topics by name or by id
 //
 // The topic has been removed from the metadata when the response is sent. Its files are deleted soon
-// afterwards.
+// afterwards. A request from admintag.ValidateDeletion deletes nothing.
 func DeleteTopics(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DeleteTopicsRequest)
 	task := &topicDeletion{client: client}
 	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
 	current := env.Image()
-	switch wanted := wantedTopics(body); {
+	wanted := wantedTopics(body)
+	if names := admintag.ValidatedDeletion(body, common.MaxChanges); names != nil {
+		task.validates, wanted = true, wantedTopics(&kmsg.DeleteTopicsRequest{TopicNames: names})
+	}
+	switch {
 	case !env.Layers(current, nil).BrokerBool(kafkaconfig.DeleteTopics):
 		task.refuseAll(wanted, deletionDisabled(body.Version))
 	case len(wanted) > common.MaxChanges:
@@ -77,6 +82,8 @@ type topicDeletion struct {
 	client request.Client
 	keys   []topicKey
 	quota  mutationQuota
+
+	validates bool // The items are done from the start.
 }
 
 func (t *topicDeletion) add(key topicKey, item common.Change) {
@@ -173,7 +180,20 @@ func (t *topicDeletion) planOne(topic *image.Topic, key topicKey) {
 	if topic != nil {
 		name = topic.Name
 	}
+	if t.validates {
+		t.add(key, common.Change{Name: name, Err: t.whyUndeletable(topic), Done: true})
+		return
+	}
 	t.add(key, common.Change{Name: name, Request: controller.DeleteTopic{Name: key.name, ID: key.id}})
+}
+
+// whyUndeletable returns what the controller would say of a topic, as far as this broker knows it.
+func (t *topicDeletion) whyUndeletable(topic *image.Topic) error {
+	if topic == nil {
+		return nil
+	}
+	current := t.Env.Image()
+	return controller.CheckDeletable(t.Env.Layers(current, nil), topic, t.Env.GuardOf(current, topic))
 }
 
 // mayDelete reports whether the client has the DELETE permission on the topic or on the cluster. A client
