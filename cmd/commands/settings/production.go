@@ -1,11 +1,8 @@
 package settings
 
 import (
-	"net"
-	"net/netip"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
 )
@@ -57,12 +54,13 @@ func productionProblems(c *config.Config) (problems []config.Problem) {
 func checkListeners(c *config.Config, require requireFunc) {
 	require(c.Bind.Kafka == config.Off, "bind.kafka",
 		`has neither TLS nor authentication; set it to "off" and use [[listeners]]`)
-	require(!c.Registry.IsOn() || c.Registry.TLS.Cert != "" || isLoopback(c.Registry.Bind), "registry.tls.cert",
+	require(!c.Registry.IsOn() || c.Registry.TLS.Cert != "" || config.IsLoopback(c.Registry.Bind),
+		"registry.tls.cert",
 		"is missing, so passwords from other machines reach the schema registry over plain HTTP")
 	for _, one := range c.Listeners {
 		key := "listener " + one.Name
 		require(one.RequiresAuth(), key, `does not authenticate its clients; set sasl, or tls.clients = "required"`)
-		require(one.Encrypted() || isLoopback(one.Bind), key, "is not encrypted; set tls.cert")
+		require(one.Encrypted() || config.IsLoopback(one.Bind), key, "is not encrypted; set tls.cert")
 	}
 }
 
@@ -82,8 +80,8 @@ func checkAdmin(c *config.Config, require requireFunc) {
 		return
 	}
 	require(c.Admin.RequireLogin, "admin.require_login", "is off, so admin routes work without credentials")
-	require(c.Admin.TLS.Cert != "" || c.Admin.RequireTLS || isLoopback(c.Bind.Metrics), "admin.tls.cert",
-		"is missing, so passwords from other machines arrive over plain HTTP")
+	require(c.Admin.TLS.Cert != "" || c.Admin.RequireTLS || config.IsLoopback(c.Bind.Metrics),
+		"admin.tls.cert", "is missing, so passwords from other machines arrive over plain HTTP")
 }
 
 func checkIssuers(c *config.Config, require requireFunc) {
@@ -104,7 +102,7 @@ func checkIssuers(c *config.Config, require requireFunc) {
 func checkURLs(c *config.Config, require requireFunc) {
 	check := func(key, text string) {
 		address, err := url.Parse(text)
-		require(err != nil || address.Scheme != "http" || isLoopback(address.Hostname()), key,
+		require(err != nil || address.Scheme != "http" || config.IsLoopback(address.Hostname()), key,
 			"uses plain HTTP to another machine")
 	}
 	check("remote.endpoint", c.Remote.Endpoint)
@@ -163,13 +161,4 @@ func checkDurability(c *config.Config, require requireFunc) {
 	}
 	require(remedy == "", keys[single], "is 1 without a regular backup of all topics, so the loss of one disk "+
 		"loses data for good; keep more replicas, or "+remedy)
-}
-
-// isLoopback reports whether only this machine can reach a host, which may have a port.
-func isLoopback(host string) bool {
-	if bare, _, err := net.SplitHostPort(host); err == nil {
-		host = bare
-	}
-	address, err := netip.ParseAddr(host)
-	return err == nil && address.IsLoopback() || strings.EqualFold(host, "localhost")
 }
