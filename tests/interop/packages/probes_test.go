@@ -2,7 +2,6 @@ package packages
 
 import (
 	"context"
-	"net"
 	"os"
 	"os/exec"
 	"regexp"
@@ -52,8 +51,8 @@ func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 	defer one.Kill()
 	chart := strings.ReplaceAll(read(t, "helm/chronik/templates/nodes.yaml"), "{{ $stopWait }}", "60")
 	commands := regexp.MustCompile(`command: \[/usr/bin/chronik-server, (.+)\]`).FindAllStringSubmatch(chart, -1)
-	if len(commands) != 5 {
-		t.Fatalf("the chart has commands %q, want three probes and two forms of the preStop hook", commands)
+	if len(commands) != 4 {
+		t.Fatalf("the chart has commands %q, want three probes and the preStop hook", commands)
 	}
 	for _, found := range commands {
 		command := exec.CommandContext(ctx, binary, strings.Split(found[1], ", ")...)
@@ -62,12 +61,7 @@ func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 			t.Errorf("%s: %v\n%s", found[1], err, output)
 		}
 	}
-	if others := strings.Count(chart, "tcpSocket: {port: http}"); others != 2 || strings.Contains(chart, "httpGet") {
-		t.Errorf("got %d probes that look at the port, want 2 and none that speaks HTTP", others)
+	if strings.Contains(chart, "httpGet") {
+		t.Error("a probe speaks HTTP, and has no certificate")
 	}
-	open, err := net.DialTimeout("tcp", one.HTTP, node.Deadline)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = open.Close() // as the probe does
 }

@@ -11,14 +11,12 @@ import (
 // Whoever stops a node gives it longer than the node gives its last requests, or it is killed in the middle.
 func TestNodesHaveTimeToStop(t *testing.T) {
 	drain := config.Default().Limits.DrainTime
-	for _, one := range []struct {
-		file, pattern string
-		before        time.Duration // what else the time is for
-	}{
-		{"linux/chronik.service", `(?m)^TimeoutStopSec=(\S+)$`, 0},
-		{"compose/one-node.yaml", `stop_grace_period: (\S+)`, 0},
-		{"compose/three-nodes.yaml", `stop_grace_period: (\S+)`, 0},
-		{"helm/chronik/templates/nodes.yaml", `terminationGracePeriodSeconds: (\S+)`, time.Minute}, // preStop
+	for _, one := range []struct{ file, pattern string }{
+		{"linux/chronik.service", `(?m)^TimeoutStopSec=(\S+)$`},
+		{"compose/one-node.yaml", `stop_grace_period: (\S+)`},
+		{"compose/three-nodes.yaml", `stop_grace_period: (\S+)`},
+		// The chart adds this time to that of the preStop hook.
+		{"helm/chronik/templates/nodes.yaml", `terminationGracePeriodSeconds: \{\{ add \$stopWait (\d+)`},
 	} {
 		found := regexp.MustCompile(one.pattern).FindStringSubmatch(read(t, one.file))
 		if found == nil {
@@ -29,8 +27,8 @@ func TestNodesHaveTimeToStop(t *testing.T) {
 		if err != nil {
 			given, err = time.ParseDuration(found[1] + "s") // Kubernetes counts seconds
 		}
-		if err != nil || given < one.before+drain+10*time.Second {
-			t.Errorf("%s gives %s to stop, and a node takes up to %s", one.file, found[1], one.before+drain)
+		if err != nil || given < drain+10*time.Second {
+			t.Errorf("%s gives %s to stop, and a node takes up to %s", one.file, found[1], drain)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func TestACheckFindsWhatAStartWould(t *testing.T) {
 	t.Parallel()
 	good := written(t, "bind = {kafka = '0.0.0.0'}\n")
 	checked := chronik(t, "config", "check", good).run(t)
-	if checked.status != 0 || checked.out != good+" can be used\n" || !strings.Contains(checked.errors, "bind.kafka is 127.0.0.1") {
+	if checked.status != 0 || checked.out != good+" can be used\n" || !strings.Contains(checked.errors, "clients are told localhost") {
 		t.Errorf("got %+v", checked)
 	}
 	bad := written(t, "node_idd = 1\n\n[log]\nsegment_time = 'soon'\n")
