@@ -12,7 +12,7 @@ func TestTheFirstTenMinutes(t *testing.T) {
 	s, address := newShell(t), freeAddress(t)
 	s.env = append(s.env, "CHRONIK_BIND="+address, "CHRONIK_BIND_METRICS="+freeAddress(t))
 	page := readRecipe(t, "first-ten-minutes.md", "",
-		strings.NewReplacer("--bind 127.0.0.1", "--bind "+address, "--wait 60s", "--wait "+deadline.String()))
+		strings.NewReplacer("--wait 60s", "--wait "+deadline.String()))
 	script := "set -e; exec 2>&1\n"
 	for _, c := range page.commands {
 		script += c.line + "\nprintf %s '" + separator + "'\n"
