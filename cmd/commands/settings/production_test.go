@@ -101,11 +101,39 @@ func TestAMissingFirstUserIsNoted(t *testing.T) {
 	}
 }
 
-// exampleSettings returns the example of the guide as that of a new node without peers.
+// example is the file of a new node without peers that passes the checklist.
+const example = `
+
+node_id = 1
+data_dir = "/var/lib/chronik"
+bind.kafka = "off"
+bind.metrics = "0.0.0.0:10001"
+
+[[listeners]]
+name = "clients"
+bind = "0.0.0.0:9092"
+advertise = "node-1.example:9092"
+tls = { cert = "/etc/chronik/node.pem", key = "/etc/chronik/node.key" }
+sasl = ["SCRAM-SHA-512"]
+
+[peer_tls]
+cert = "/etc/chronik/node.pem"
+key = "/etc/chronik/node.key"
+ca = "/etc/chronik/ca.pem"
+
+[access]
+first_user = "admin:0123456789abcdef"
+acls = true
+super_users = "User:admin"
+
+[admin]
+tls = { cert = "/etc/chronik/node.pem", key = "/etc/chronik/node.key" }
+
+[audit]
+topic = true
+`
+
 func exampleSettings(t *testing.T) config.Config {
-	example := regexp.MustCompile("(?s)```toml\n(.*?)```").FindStringSubmatch(guide(t))[1]
-	example = regexp.MustCompile(`(?s)peers = \[.*?\]`).ReplaceAllString(example, "")
-	example = strings.Replace(example, "[access]\n", "[access]\nfirst_user = \"admin:0123456789abcdef\"\n", 1)
 	settings, _, err := config.Load(config.Source{Path: "a.toml", Text: []byte(example)})
 	if err != nil {
 		t.Fatal(err)
