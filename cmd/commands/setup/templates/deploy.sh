@@ -6,15 +6,20 @@
 #   sh deploy.sh node-2 ... does so only on these nodes, as when another is down
 #   sh deploy.sh --finish   after init --from: closes the cluster to clients and nodes without credentials
 set -eu
-cd "$(dirname "$0")"
+CDPATH='' cd "$(dirname "$0")"
+
+# This runs on a node, and unpacks into a directory that only its owner can read.
+# shellcheck disable=SC2016
+unpack='set -e; files=$(mktemp -d); leave() { rm -r "$files"; }; trap leave EXIT; cd "$files"
+  tar -xf - --no-same-owner --no-overwrite-dir;'
 
 deploy() {
-  while read -r folder host _; do
+  while read -r folder host _ || [ -n "$folder" ]; do
     case " ${only:-$folder} " in *" $folder "*) ;; *) continue ;; esac
     echo "$folder on $host"
-    # The option -h sends the files that the links name.
-    tar -chf - -C "$folder" . | ssh "${DEPLOY_USER:-root}@$host" 'set -e; cd "$(mktemp -d)"; trap "rm -r $PWD" EXIT
-      tar -xf - --no-same-owner;' "${DEPLOY_USER:+sudo}" sh install.sh
+    # The option -h sends the files that the links name. The pipe would hide that one of them is missing.
+    tar -chf /dev/null -C "$folder" .
+    tar -chf - -C "$folder" . | ssh "${DEPLOY_USER:-root}@$host" "$unpack" "${DEPLOY_USER:+sudo}" sh install.sh
   done <nodes.txt
 }
 

@@ -2,12 +2,14 @@
 # Installs the files of this folder on a machine that has the package of Chronik. Run it as root.
 # If the configuration has changed, it starts the node, or restarts it once the cluster can spare it.
 set -eu
-cd "$(dirname "$0")"
+CDPATH='' cd "$(dirname "$0")"
 etc=/etc/chronik
 export CHRONIK_CONFIG=$etc/chronik.toml
+due=$etc/restart-due # exists until the restart has succeeded, and has the file that the node ran with
 
 fail() { echo "install.sh: $*" >&2 && exit 1; }
 put() { install --compare --mode 0640 --group chronik "$@"; }
+await_turn() { chronik-server cluster can-stop --config "$1" --wait 10m >/dev/null; }
 
 new=chronik.toml
 if [ -e transition.toml ]; then
@@ -32,20 +34,31 @@ put --backup=numbered node.key $etc
 put node.pem $etc
 [ ! -e first-user ] || put first-user $etc
 
-if ! cmp -s $new $CHRONIK_CONFIG || ! cmp -s $new $etc/installed.toml; then
-  notes=$(chronik-server config check $new 2>&1) || fail "$notes"
-  # The node is asked now, while its file still says how it is reached.
-  if systemctl --quiet is-active chronik && [ ! -e $etc/restart-due ]; then
-    chronik-server cluster can-stop --wait 10m >/dev/null
-  fi
-  touch $etc/restart-due
-  put --backup=numbered $new $CHRONIK_CONFIG
-  put $new $etc/installed.toml
+if [ ! -e $due ] && cmp -s $new $CHRONIK_CONFIG && cmp -s $new $etc/installed.toml; then
+  echo "  no restart is needed" && exit
 fi
+notes=$(chronik-server config check $new 2>&1) || fail "$notes"
 
-if [ ! -e $etc/restart-due ]; then
-  echo "  no restart is needed"
+if [ -e $due ]; then
+  # After an interrupted run, either file may say how the node is reached. A node that is not ready is
+  # restarted at once, since the new file may be its repair.
+  for file in $CHRONIK_CONFIG $due; do
+    chronik-server cluster ready --config $file >/dev/null 2>&1 || continue
+    await_turn $file
+    break
+  done
 elif systemctl --quiet is-active chronik; then
+  file=$CHRONIK_CONFIG
+  [ -e $file ] || file=$new # It has been moved away.
+  await_turn $file
+  put $file $due
+else
+  put $new $due
+fi
+put --backup=numbered $new $CHRONIK_CONFIG
+put $new $etc/installed.toml
+
+if systemctl --quiet is-active chronik; then
   systemctl restart chronik
   chronik-server cluster ready --replicas --wait 10m >/dev/null
   echo "  restarted with $new"
@@ -54,4 +67,4 @@ else
   systemctl --quiet enable --now chronik
   echo "  started with $new"
 fi
-rm -f $etc/restart-due
+rm $due
