@@ -175,6 +175,19 @@ func TestInitFromKeepsTheSettingsOfARunningNode(t *testing.T) {
 	}
 }
 
+func TestInitFromSkipsThePortsThatTheNodeUses(t *testing.T) {
+	f := newInitFolder(t)
+	open := filepath.Join(t.TempDir(), "open.toml")
+	f.check(os.WriteFile(open, []byte(`node_id = 1
+peer_secret = "none"
+peers = [{ id = 1, kafka = "a.example:9092", raft = "a.example:9093" }]
+bind.metrics = "127.0.0.1:9094"
+registry.bind = ":9095"`), 0o600))
+	expect(t, f.run(exitOK, "--from", open), "move it to a.example:9096")
+	_, _, err := config.Load(config.Source{Path: "transition.toml", Text: []byte(f.files()["node-1/transition.toml"])})
+	f.check(err)
+}
+
 func checkInitFrom(t *testing.T, secret string) {
 	f := newInitFolder(t)
 	open := filepath.Join(t.TempDir(), "open.toml")
@@ -187,6 +200,7 @@ registry.bind = "on"
 data_dir = "/data"
 data_dirs = ["/a", "/b"]
 admin.require_login = false
+admin.public_metrics = true
 [log]
 retention_bytes = 9007199254740993
 `, "\n", "\r\n")), 0o600))
@@ -197,7 +211,7 @@ retention_bytes = 9007199254740993
 		c, _, err := config.Load(config.Source{Path: name, Text: []byte(text), Asking: true})
 		f.check(err)
 		if c.Log.RetentionBytes != 9007199254740993 || len(c.Disks()) != 3 || c.Advertise.Raft != "inside.example:5001" ||
-			!c.Admin.RequireLogin || c.Registry.TLS.Cert == "" {
+			!c.Admin.RequireLogin || c.Admin.PublicMetrics || c.Registry.TLS.Cert == "" {
 			t.Errorf("%s has lost a setting:\n%s", name, text)
 		}
 		for _, got := range []bool{

@@ -21,7 +21,8 @@ type openNode struct {
 	source   *config.Source
 }
 
-// addRunning adds the node that has this file. Its secured listener takes the port after the open one.
+// addRunning adds the node that has this file. Its secured listener takes the first free port after the
+// open one.
 func (c *cluster) addRunning(path string) error {
 	old, source, err := session.ReadSettings(path, nil)
 	switch {
@@ -36,6 +37,10 @@ func (c *cluster) addRunning(path string) error {
 	n := &node{
 		Cluster: c, ID: old.NodeID, open: &openNode{old, source}, Raft: old.Advertise.Raft, BindRaft: old.Bind.Raft,
 		Kafka: nextPort(old.Advertise.Kafka), BindKafka: nextPort(old.Bind.Kafka), HTTP: old.Bind.Metrics,
+	}
+	taken := []int{portOf(n.BindRaft), portOf(n.HTTP), portOf(old.Registry.Bind)}
+	for slices.Contains(taken, portOf(n.BindKafka)) || n.Kafka == n.Raft {
+		n.Kafka, n.BindKafka = nextPort(n.Kafka), nextPort(n.BindKafka)
 	}
 	if n.Host, err = pki.ParseHost(hostOf(n.Kafka)); err != nil {
 		return ops.Misuse("%s: %v", path, err)
@@ -80,6 +85,7 @@ func (n *node) securedFiles() (transition, final []byte, err error) {
 	set := func(key string, value any) { merge(file, tableOf(key, value)) }
 	for _, lenient := range []string{
 		"access.open_unruled", "access.disconnect_revoked", "admin.require_login", "admin.require_tls",
+		"admin.public_metrics",
 	} {
 		set(lenient, nil)
 	}
@@ -135,16 +141,20 @@ func merge(into, changes table) {
 	}
 }
 
-// hostOf and nextPort take an address that config.Load has completed.
+// hostOf, portOf and nextPort take an address that config.Load has completed.
 func hostOf(address string) string {
 	host, _, _ := net.SplitHostPort(address)
 	return host
 }
 
+func portOf(address string) int {
+	_, port, _ := net.SplitHostPort(address)
+	number, _ := strconv.Atoi(port) // A listener that is off gives 0.
+	return number
+}
+
 func nextPort(address string) string {
-	host, port, _ := net.SplitHostPort(address)
-	number, _ := strconv.Atoi(port)
-	return net.JoinHostPort(host, strconv.Itoa(number+1))
+	return net.JoinHostPort(hostOf(address), strconv.Itoa(portOf(address)+1))
 }
 
 // IsNew reports whether the node has never run.
