@@ -133,3 +133,38 @@ func TestAChangeIsRefusedIfItsPreviewIsOutdated(t *testing.T) {
 		t.Errorf("another state: got %d %s and %d changes", w.Code, w.Body, changes)
 	}
 }
+
+func TestAConditionalChangeSaysWhyItIsRefused(t *testing.T) {
+	o := options()
+	o.Change = func(_ context.Context, change Change) error { t.Errorf("got %+v", change); return nil }
+	o.Check = func(Change) error { return errors.New("node 7 is being removed") }
+	const path = "/admin/maintenance?state=old"
+	if w := post(Routes(o), path, `{}`); w.Code != http.StatusBadRequest {
+		t.Errorf("a malformed change: got %d %s", w.Code, w.Body)
+	}
+	w := post(Routes(o), path, `{"on": true}`)
+	if w.Code != http.StatusPreconditionFailed || !strings.Contains(w.Body.String(), "being removed") {
+		t.Errorf("an impossible change: got %d %s", w.Code, w.Body)
+	}
+}
+
+func TestARunningNodeWithoutAVerdictShouldKeepRunning(t *testing.T) {
+	for _, alive := range []bool{true, false} {
+		o := options()
+		o.Change = func(context.Context, Change) error { return nil }
+		o.Cluster = func() ClusterStatus {
+			return ClusterStatus{Nodes: []NodeStatus{{ID: 2, Registered: true, Alive: alive}}}
+		}
+		w := post(Routes(o), "/admin/preview/maintenance", `{"node_id": 2, "on": true}`)
+		if w.Code != http.StatusOK || strings.Contains(w.Body.String(), "should keep running") != alive {
+			t.Errorf("alive is %t: got %d %s", alive, w.Code, w.Body)
+		}
+	}
+}
+
+func TestADryRunWithoutAnAnswerHasChangedNothing(t *testing.T) {
+	status, message := SettingChanged{}.outcome(ChangeSetting{DryRun: true}, context.DeadlineExceeded)
+	if status != http.StatusServiceUnavailable || !strings.Contains(message, "nothing was changed") {
+		t.Errorf("got %d %s", status, message)
+	}
+}

@@ -108,9 +108,13 @@ func readUpTo(w http.ResponseWriter, r *http.Request, request any, bytes int64) 
 
 // answer performs a change and writes the response.
 func (o *Options) answer(w http.ResponseWriter, r *http.Request, change Change) {
-	if state := r.URL.Query().Get(stateParameter); state != "" {
+	if state := r.URL.Query().Get(stateParameter); state != "" && change.Action().invalid == nil {
 		if preview, err := o.preview(r, change); err != nil || preview.State != state {
-			writeJSON(w, http.StatusPreconditionFailed, Changed{Message: ErrStateChanged.Error()})
+			message := ErrStateChanged.Error()
+			if err != nil {
+				message += ": " + reasonOf(err)
+			}
+			writeJSON(w, http.StatusPreconditionFailed, Changed{Message: message})
 			return
 		}
 	}

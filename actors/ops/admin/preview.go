@@ -96,7 +96,7 @@ func (p *Preview) warnOfStop(o *Options, r *http.Request, id int32) {
 	}
 }
 
-// stopObstacle returns why a node should not be stopped. A node that does not answer is of no use to others.
+// stopObstacle returns why a node should not be stopped. A node that is down is of no use to others.
 func (o *Options) stopObstacle(ctx context.Context, id int32) string {
 	if id == o.Status().NodeID {
 		if o.CanStop != nil {
@@ -108,11 +108,16 @@ func (o *Options) stopObstacle(ctx context.Context, id int32) string {
 	}
 	request, _ := http.NewRequest(http.MethodGet, "http://node/admin/can-stop", nil) // The URL is valid.
 	answer, err := o.callPeer(ctx, id, request)
-	if err != nil || answer.StatusCode != http.StatusServiceUnavailable {
+	switch {
+	case err == nil && answer.StatusCode == http.StatusOK:
 		return ""
+	case err == nil && answer.StatusCode == http.StatusServiceUnavailable:
+		reason, _ := io.ReadAll(answer.Body) // The body is in memory.
+		return strings.TrimSpace(string(reason))
+	case slices.ContainsFunc(o.fullStatus().Nodes, func(n NodeStatus) bool { return n.ID == id && n.Alive }):
+		return "it has not said in time whether the others can do without it"
 	}
-	reason, _ := io.ReadAll(answer.Body) // The body is in memory.
-	return strings.TrimSpace(string(reason))
+	return ""
 }
 
 func (m AddNode) preview() Preview {

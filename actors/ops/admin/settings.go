@@ -150,6 +150,8 @@ func (c SettingChanged) outcome(change ChangeSetting, err error) (status int, me
 		return http.StatusConflict, err.Error() + ": " + strings.Join(c.Warnings, " ")
 	case errors.Is(err, ErrStateChanged):
 		return http.StatusPreconditionFailed, err.Error()
+	case isUnanswered(err) && change.DryRun:
+		return http.StatusServiceUnavailable, "no answer in time; nothing was changed"
 	case isUnanswered(err):
 		return http.StatusGatewayTimeout, UnknownOutcome
 	case errors.Is(err, ErrUnavailable):

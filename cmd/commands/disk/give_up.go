@@ -6,6 +6,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/cluster"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
 // GiveUp is chronik-server disk give-up.
@@ -31,7 +32,14 @@ func (g *GiveUp) Run(s *session.Session) error {
 		}
 		return report(s, changed.Message)
 	}
-	return s.Ops().Perform(&cluster.Action{Node: asked, Change: request, Send: send}, g.Yes)
+	// Any node previews the change, and the request does not say whose disk it is.
+	return s.Ops().Perform(ops.ChangeFunc(func(s *ops.Session) (*ops.Plan, error) {
+		plan, err := (&cluster.Action{Node: asked, Change: request, Send: send}).Plan(s)
+		if err == nil {
+			plan.Question = fmt.Sprintf("Give up %s of node %d?", g.Dir, g.Node)
+		}
+		return plan, err
+	}), g.Yes)
 }
 
 // report prints the sentence with which a command ends.

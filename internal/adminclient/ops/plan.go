@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/url"
+	"os"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -100,13 +102,15 @@ var ErrNoAnswer = errors.New("the cluster did not answer")
 // the controller after it has proposed a change, and the client repeats requests that have timed out.
 var unanswered = []error{
 	ErrNoAnswer, context.Canceled, context.DeadlineExceeded, io.EOF, io.ErrUnexpectedEOF, io.ErrClosedPipe,
-	kgo.ErrClientClosed, kerr.RequestTimedOut, kerr.NetworkException, kerr.NotController,
-	kerr.NotCoordinator, kerr.CoordinatorNotAvailable, kerr.NotLeaderForPartition, kerr.UnknownServerError,
+	os.ErrDeadlineExceeded, net.ErrClosed, kgo.ErrClientClosed, kerr.RequestTimedOut, kerr.NetworkException,
+	kerr.NotController, kerr.NotCoordinator, kerr.CoordinatorNotAvailable, kerr.NotLeaderForPartition,
+	kerr.UnknownServerError,
 }
 
 // IsUnanswered reports whether err is a timeout or a broken connection, and not a verdict of the cluster.
 func IsUnanswered(err error) bool {
-	_, ofNetwork := errors.AsType[net.Error](err)
+	// A test for net.Error would also match a failed write of the result, since every syscall.Errno is one.
+	ofNetwork := errors.As(err, new(*net.OpError)) || errors.As(err, new(*url.Error))
 	return ofNetwork || err != nil && kgo.IsRetryableBrokerErr(err) ||
 		slices.ContainsFunc(unanswered, func(known error) bool { return errors.Is(err, known) })
 }

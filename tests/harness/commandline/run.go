@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/cmd/commands/access"
 	"github.com/chronik-go/chronik/cmd/commands/cluster"
+	"github.com/chronik-go/chronik/cmd/commands/disk"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/cmd/commands/settings"
@@ -23,6 +24,7 @@ func Run(world session.World, words []string) error {
 		Role        access.Roles         `cmd:""`
 		Quota       access.Quotas        `cmd:""`
 		Cluster     cluster.Command      `cmd:""`
+		Disk        disk.Command         `cmd:""`
 		Transaction transactions.Command `cmd:""`
 		Set         settings.Set         `cmd:""`
 		Unset       settings.Unset       `cmd:""`
