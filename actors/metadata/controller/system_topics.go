@@ -63,9 +63,10 @@ func errGuarded(guard *systemtopics.Topic, consequence string) error {
 		consequence, systemtopics.Advice(guard.Name))
 }
 
-// CheckWritable returns why no client may append to a topic, or nil. guard is the result of GuardOf.
+// CheckWritable returns why no client may append to a topic, or nil. guard is the result of GuardOf. The
+// topics of the coordinators are left to Kafka's rule for internal topics, which admits its repair tools.
 func CheckWritable(guard *systemtopics.Topic) error {
-	if guard == nil || guard.Disposable {
+	if guard == nil || guard.Disposable || guard.Feature == systemtopics.Coordinators {
 		return nil
 	}
 	return errGuarded(guard, "clients cannot write to it")

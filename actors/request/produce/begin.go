@@ -166,10 +166,10 @@ func (b *planner) find(name string, described *image.Topic) (found *partition.To
 	if image.IsInternal(name) && b.client.ID != adminClient {
 		return nil, protocol.Errorf(protocol.InvalidTopicException, "cannot append to internal topic %s", name)
 	}
-	if described != nil && !image.IsInternal(name) {
-		return found, controller.CheckWritable(b.env.GuardOf(b.env.Image(), described))
+	if described == nil {
+		return found, nil
 	}
-	return found, nil
+	return found, controller.CheckWritable(b.env.GuardOf(b.env.Image(), described))
 }
 
 // ready returns an error if the replica cannot accept an append: this node is not its leader, its disk is
