@@ -27,18 +27,24 @@ func find(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) 
 	return rulesOf(answer), nil
 }
 
-// findOf returns the rules of one principal that a filter picks. Stored rules may have any type of principal,
-// so a name with a colon is tried as a principal before it is taken for the name of a user.
+// findOf returns the rules of one principal that a filter picks. Other tools can store any principal, so it
+// tries a name with a colon as a principal, then the very name as a user's, and then the normalised one.
 func findOf(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest, name string,
-) ([]Rule, error) {
-	if name != principalOf(name) && strings.Contains(name, ":") {
-		filter.Principal = &name
-		if rules, err := find(s, client, filter); err != nil || len(rules) > 0 {
-			return rules, err
+) (rules []Rule, err error) {
+	principals := []string{principalOf(name)}
+	if strings.Contains(name, ":") {
+		principals = slices.Insert(principals, 0, name)
+	}
+	if normal, invalid := newPrincipal(name); invalid == nil {
+		principals = append(principals, normal)
+	}
+	for _, principal := range slices.Compact(principals) {
+		filter.Principal = &principal
+		if rules, err = find(s, client, filter); err != nil || len(rules) > 0 {
+			break
 		}
 	}
-	filter.Principal = new(principalOf(name))
-	return find(s, client, filter)
+	return rules, err
 }
 
 func rulesOf(answer *kmsg.DescribeACLsResponse) []Rule {
@@ -178,7 +184,8 @@ func (p *Purpose) plan(s *ops.Session, permission kmsg.ACLPermissionType) (*ops.
 }
 
 func makesAdmin(rule Rule) bool {
-	return rule.Type == kmsg.ACLResourceTypeCluster && rule.Covers(acl.Alter)
+	return rule.Permission == kmsg.ACLPermissionTypeAllow && rule.Type == kmsg.ACLResourceTypeCluster &&
+		rule.Covers(acl.Alter)
 }
 
 func readsTopic(rule Rule) bool {

@@ -67,7 +67,7 @@ func (e *Explain) request() (*acl.ExplainRequest, error) {
 	if err := cmp.Or(err, checkType(e.Who), ops.CheckLineEnds(e.Who, name)); err != nil {
 		return nil, err
 	}
-	grants, err := (&Purpose{What: e.What, Names: []string{name}}).grants()
+	grants, err := (&Purpose{What: e.What, Names: []string{strings.TrimSpace(name)}}).grants()
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,8 @@ func (e *Explain) request() (*acl.ExplainRequest, error) {
 		return nil, ops.Misuse("%s stands for many resources, and a decision is about one", quoted(name))
 	}
 	asked := &acl.ExplainRequest{
-		Principal: principalOf(e.Who), Host: e.Host, Operation: grants[0].operation, Type: on.Type, Name: on.Name,
+		Principal: principalOf(strings.TrimSpace(e.Who)), Host: e.Host, Operation: grants[0].operation,
+		Type: on.Type, Name: on.Name,
 	}
 	for _, role := range e.Claimed {
 		asked.Claimed = append(asked.Claimed, groupOf(role))

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -14,9 +15,6 @@ import (
 // anonymous is the principal of all clients that have not logged in.
 const anonymous = userPrefix + "ANONYMOUS"
 
-// maxPreviewed keeps a proposal of usual names below acl.MaxRequestBytes.
-const maxPreviewed = 500
-
 // clientFor returns a client for a change that needs an operation on the cluster.
 func clientFor(s *ops.Session, operation acl.Operation) (*kgo.Client, error) {
 	if s.Lacks(operation, acl.Cluster) {
@@ -27,14 +25,16 @@ func clientFor(s *ops.Session, operation acl.Operation) (*kgo.Client, error) {
 }
 
 // preview asks the broker what a change would lead to, and adds its lockouts to the plan. The result has no
-// principals if the broker is Apache Kafka, or the user may not describe the cluster.
+// principals if the broker is Apache Kafka, or the user may not describe the cluster. Of a change that is too
+// large for one request, it only describes the first principal, on which the harms depend.
 func preview(s *ops.Session, client *kgo.Client, plan *ops.Plan, change acl.Proposal) (acl.Preview, error) {
 	var result acl.Preview
-	if len(change.Add)+len(change.Remove)+len(change.About)+len(change.DeleteUsers) > maxPreviewed {
+	asked := change
+	if encoded, _ := json.Marshal(change); len(encoded) > acl.MaxRequestBytes { // Every proposal can be encoded.
 		plan.Warnings = append(plan.Warnings, "The change is too large to check whether it locks somebody out.")
-		return result, nil
+		asked = acl.Proposal{About: change.About[:min(len(change.About), 1)]}
 	}
-	_, err := describeTagged(s, client, acl.PreviewTag, change, &result)
+	_, err := describeTagged(s, client, acl.PreviewTag, asked, &result)
 	if errors.Is(err, errNoRoles) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		return result, nil
 	}

@@ -130,12 +130,18 @@ func (p Purpose) normalized() (_ *Purpose, err error) {
 		if err := ops.CheckLineEnds(*names...); err != nil {
 			return nil, err
 		}
-		*names = slices.Clone(*names)
-		for i, name := range *names {
-			(*names)[i] = strings.TrimSpace(name)
-		}
+		*names = trimAll(*names)
 	}
 	return &p, nil
+}
+
+// trimAll returns names without the blanks around them.
+func trimAll(names []string) []string {
+	trimmed := slices.Clone(names)
+	for i, name := range names {
+		trimmed[i] = strings.TrimSpace(name)
+	}
+	return trimmed
 }
 
 // checkNames refuses the rules for a name that no topic can have, and for what looks like a list of names.

@@ -35,6 +35,12 @@ func (r *RemoveACLs) Plan(s *ops.Session) (*ops.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	trimmed := *r
+	trimmed.Names, trimmed.Subjects = trimAll(r.Names), trimAll(r.Subjects)
+	trimmed.Groups, trimmed.Transactions = trimAll(r.Groups), trimAll(r.Transactions)
+	if normal, invalid := trimmed.wanted(); invalid == nil {
+		return planRemoval(s, r.Who, wanted, normal) // Other tools can store names with blanks.
+	}
 	return planRemoval(s, r.Who, wanted)
 }
 
@@ -49,7 +55,8 @@ func (r *RemoveRules) Plan(s *ops.Session) (*ops.Plan, error) {
 	return planRemoval(s, r.Who, func(one Rule) bool { return slices.Contains(r.Rules, one) })
 }
 
-func planRemoval(s *ops.Session, name string, wanted func(Rule) bool) (*ops.Plan, error) {
+// planRemoval takes the first of the selections that picks any rule of the principal.
+func planRemoval(s *ops.Session, name string, selections ...func(Rule) bool) (*ops.Plan, error) {
 	client, err := clientFor(s, acl.Alter)
 	if err != nil {
 		return nil, err
@@ -58,11 +65,14 @@ func planRemoval(s *ops.Session, name string, wanted func(Rule) bool) (*ops.Plan
 	if err != nil {
 		return nil, err
 	}
-	rules = slices.DeleteFunc(rules, func(one Rule) bool { return !wanted(one) })
-	if len(rules) == 0 {
+	at := slices.IndexFunc(selections, func(picks func(Rule) bool) bool {
+		return slices.ContainsFunc(rules, picks)
+	})
+	if at < 0 {
 		return nil, fmt.Errorf("there is no such ACL of %s; acl list shows which there are",
 			quoted(who(principalOf(name))))
 	}
+	rules = slices.DeleteFunc(rules, func(one Rule) bool { return !selections[at](one) })
 	counted := show.Counted(len(rules), "ACL", "ACLs")
 	plan := &ops.Plan{
 		Question: "Remove " + counted + "?", Verb: "Remove", Final: true, Table: rulesTable(rules),

@@ -2,11 +2,13 @@ package access
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -118,9 +120,7 @@ func (m *Membership) members(isNew bool) (members []acl.Member, err error) {
 }
 
 // planMembers returns the plan of a change of one role, which lists the ACLs of that role.
-func planMembers(
-	s *ops.Session, client *kgo.Client, change acl.MemberChange,
-) (*ops.Plan, acl.Preview, error) {
+func planMembers(s *ops.Session, client *kgo.Client, change acl.MemberChange) (*ops.Plan, error) {
 	members, verb, preposition, done := change.Add, "Add", "to", "added"
 	if len(change.Remove) > 0 {
 		members, verb, preposition, done = change.Remove, "Remove", "from", "removed"
@@ -148,17 +148,30 @@ func planMembers(
 		return s.Line("%s %s %s role %s", show.Text(listed(names)), done, preposition, show.Text(group))
 	}
 	after, err := preview(s, client, plan, acl.Proposal{Members: change, About: about})
-	if err != nil || !after.Enforced {
-		return plan, after, err
+	if err != nil {
+		return nil, err
 	}
 	rules, err := findOf(s, client, requests.AllACLs(), about[0])
+	if len(after.Principals) == 0 &&
+		(errors.Is(err, kerr.SecurityDisabled) || errors.Is(err, kerr.ClusterAuthorizationFailed)) {
+		return plan, nil // Send finds out whether this broker has roles, and lets the user change them.
+	} else if err != nil {
+		return nil, err
+	}
 	if plan.Table, plan.State = rulesTable(rules), show.Digest(rules); len(rules) == 0 {
 		plan.Facts = append(plan.Facts, "No ACL names this role.")
 	}
-	if after.Principals[about[0]].SuperUser {
+	isSuper := after.Principals[about[0]].SuperUser
+	if isSuper {
 		plan.Facts = append(plan.Facts, "The members of this role are super users, who may do everything.")
 	}
-	return plan, after, err
+	if len(change.Add) > 0 && (isSuper || slices.ContainsFunc(rules, makesAdmin)) {
+		plan.Harms = []string{"Then " + named + " can change all ACLs, users and settings."}
+	}
+	for _, one := range change.Add {
+		noteUnknown(s, after, one.Principal)
+	}
+	return plan, nil
 }
 
 const maxNamedMembers = 5
@@ -182,7 +195,7 @@ func (a *AddMembers) Plan(s *ops.Session) (*ops.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan, after, err := planMembers(s, client, acl.MemberChange{Add: members})
+	plan, err := planMembers(s, client, acl.MemberChange{Add: members})
 	if err != nil {
 		return nil, err
 	}
@@ -192,12 +205,9 @@ func (a *AddMembers) Plan(s *ops.Session) (*ops.Plan, error) {
 		case one.Principal == anonymous:
 			plan.Harms = append(plan.Harms,
 				"Every client that has not logged in then has the permissions of role "+quoted(one.Group)+".")
-		case after.Principals[one.Principal].BecomesAdmin:
-			plan.Harms = append(plan.Harms, "Then "+name+" can change all ACLs, users and settings.")
 		case strings.Contains(name, ",") && !strings.Contains(name, "="): // A distinguished name has both.
 			s.Note("%s was taken for one user; separate several users with spaces.", name)
 		}
-		noteUnknown(s, after, one.Principal)
 	}
 	return plan, nil
 }
@@ -214,27 +224,44 @@ func (r *RemoveMembers) Run(s *ops.Session) error { return s.Perform(r, r.Yes) }
 // Plan refuses a user who is no member, since the name may be misspelt.
 func (r *RemoveMembers) Plan(s *ops.Session) (*ops.Plan, error) {
 	members, err := r.members(false)
-	if err != nil {
+	normal, invalid := r.members(true)
+	if err != nil && invalid != nil {
 		return nil, err
+	} else if err != nil {
+		members = normal
 	}
 	client, err := clientFor(s, acl.Alter)
 	if err != nil {
 		return nil, err
 	}
-	group := groupOf(r.Role)
-	stored, err := findMembers(s, client, acl.Member{Group: group})
+	// The very names come first, since other tools can store any.
+	if err = checkStored(s, client, members); err != nil && invalid == nil && !slices.Equal(members, normal) {
+		members, err = normal, checkStored(s, client, normal)
+	}
 	if err != nil {
 		return nil, err
 	}
-	for _, one := range members {
-		if !slices.Contains(stored, one) {
-			return nil, fmt.Errorf("%s is no stored member of role %s, so nothing was removed; role list shows who is",
-				quoted(who(one.Principal)), quoted(group))
-		}
+	plan, err := planMembers(s, client, acl.MemberChange{Remove: members})
+	if err != nil {
+		return nil, err
 	}
-	plan, _, err := planMembers(s, client, acl.MemberChange{Remove: members})
 	plan.Final = true
 	plan.Facts = append(plan.Facts,
 		"What the role allows and denies stops counting, unless the OAuth token of the user names the role.")
-	return plan, err
+	return plan, nil
+}
+
+// checkStored returns an error unless the cluster has all of the memberships, which are of one role.
+func checkStored(s *ops.Session, client *kgo.Client, members []acl.Member) error {
+	stored, err := findMembers(s, client, acl.Member{Group: members[0].Group})
+	if err != nil {
+		return err
+	}
+	for _, one := range members {
+		if !slices.Contains(stored, one) {
+			return fmt.Errorf("%s is no stored member of role %s, so nothing was removed; role list shows who is",
+				quoted(who(one.Principal)), quoted(one.Group))
+		}
+	}
+	return nil
 }

@@ -86,7 +86,11 @@ func (l *ListUsers) Result(s *ops.Session) ([]User, error) {
 	if err != nil {
 		return nil, err
 	}
-	return usersNamed(s, client, l.Names)
+	names, err := storedNames(s, client, l.Names)
+	if err != nil {
+		return nil, err
+	}
+	return usersNamed(s, client, names)
 }
 
 // Run lists the users.
@@ -141,6 +145,8 @@ func (u *SetUser) Plan(s *ops.Session) (*ops.Plan, error) {
 			before, plan.Done = holdingsOf(s, name), "User "+name+" was created."
 		case err == nil && u.New:
 			return nil, ops.Misuse("there is a user %s already", name)
+		case u.New: // The password of a user who exists must not be replaced.
+			return nil, err
 		}
 	}
 	password := u.Password
@@ -166,6 +172,16 @@ func storedName(s *ops.Session, client *kadm.Client, typed string) (string, erro
 		}
 	}
 	return name, err
+}
+
+func storedNames(s *ops.Session, client *kadm.Client, typed []string) (names []string, err error) {
+	names = make([]string, len(typed))
+	for i := range typed {
+		if names[i], err = storedName(s, client, typed[i]); err != nil {
+			return nil, err
+		}
+	}
+	return names, nil
 }
 
 // send sets or deletes the credential of every mechanism, so that a user never keeps two different passwords.
@@ -268,11 +284,10 @@ func (d *DeleteUsers) Plan(s *ops.Session) (*ops.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	client, names := kadm.NewClient(connection), make([]string, len(d.Names))
-	for i, typed := range d.Names {
-		if names[i], err = storedName(s, client, typed); err != nil {
-			return nil, err
-		}
+	client := kadm.NewClient(connection)
+	names, err := storedNames(s, client, d.Names)
+	if err != nil {
+		return nil, err
 	}
 	users, err := usersNamed(s, client, names)
 	if err != nil {

@@ -97,7 +97,6 @@ type PrincipalPreview struct {
 	Known        bool `json:"known"`         // A password, an ACL, a membership or a setting names it now.
 	SuperUser    bool `json:"super_user"`    // It is one now, by its name or by a group.
 	HasAnonymous bool `json:"has_anonymous"` // It stands for the clients that have not logged in, too.
-	BecomesAdmin bool `json:"becomes_admin"` // It could change access only after the change.
 	HasGroup     bool `json:"has_group"`     // After the change, it may consume in some consumer group.
 }
 

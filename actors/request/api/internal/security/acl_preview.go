@@ -135,7 +135,6 @@ func previewOf(before, after *accessState, principal string, known bool) acl.Pri
 		Known:        known,
 		SuperUser:    before.Decide(before.rules, who, acl.Cluster).Reason == acl.SuperUser,
 		HasAnonymous: after.rules.Identifies(principal, acl.Question{Principal: request.Anonymous}),
-		BecomesAdmin: after.isAdmin(who) && !before.isAdmin(who),
 		HasGroup: after.Decide(after.rules, who, acl.Probe(groups)).Allowed ||
 			after.rules.AllowsSome(who, groups),
 	}
