@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -222,4 +223,21 @@ retention_bytes = 9007199254740993
 			}
 		}
 	}
+}
+
+func TestInitFromGivesNodesOfOneMachineTheirOwnPorts(t *testing.T) {
+	f := newInitFolder(t)
+	args := []string{"--from", "--in-place"}
+	for id := 1; id <= 2; id++ {
+		args = append(args, configFile(t, fmt.Sprint("node_id = ", id, `
+peers = [{ id = 1, kafka = "127.0.0.1:9092", raft = "127.0.0.1:5001" }, { id = 2, kafka = "127.0.0.1:9093", raft = "127.0.0.1:5002" }]`)))
+	}
+	expect(t, f.run(exitOK, args...), "move it to 127.0.0.1:9094,127.0.0.1:9095", "node-2/transition.toml")
+}
+
+func TestInitCreatesTheBackupFolderOfATrial(t *testing.T) {
+	f, bucket := newInitFolder(t), filepath.Join(t.TempDir(), "bucket")
+	f.run(exitOK, "--in-place", "localhost", "--backup", bucket)
+	_, err := os.Stat(bucket)
+	f.check(err)
 }

@@ -90,7 +90,7 @@ func (c *cluster) check() error {
 				return ops.Misuse("%s and %s cannot reach each other, since one is on loopback", other.Host, n.Host)
 			case n.sharesMachine(other) && !c.InPlace:
 				return ops.Misuse("nodes %d and %d are on one machine, where the packages run only one; "+
-					"new nodes can share it with --in-place", other.ID, n.ID)
+					"with --in-place they can share it", other.ID, n.ID)
 			case n.Kafka == other.Kafka:
 				return ops.Misuse("nodes %d and %d both have the address %s", other.ID, n.ID, n.Kafka)
 			}

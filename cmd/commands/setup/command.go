@@ -2,8 +2,10 @@ package setup
 
 import (
 	"cmp"
+	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -15,8 +17,8 @@ import (
 // Command is chronik-server init.
 type Command struct {
 	Nodes   []string `arg:"" name:"node" help:"HOST or HOST:PORT by which clients reach a node; one for each node. With --from, the configuration file of each node."`
-	From    bool     `name:"from" xor:"place,backup" help:"Secure a running, open cluster in two rolling restarts, and keep its other settings."`
-	InPlace bool     `name:"in-place" xor:"place" help:"Run the nodes from the folder, for a trial, and not from /etc/chronik and /var/lib/chronik."`
+	From    bool     `name:"from" xor:"backup" help:"Secure a running, open cluster in two rolling restarts, and keep its other settings."`
+	InPlace bool     `name:"in-place" help:"Run the nodes from the folder, for a trial, and not from /etc/chronik and /var/lib/chronik."`
 	Backup  string   `name:"backup" xor:"backup" placeholder:"URL" help:"Back up all topics to this bucket or folder (remote.url), which a single node needs for production."`
 	Dir     string   `name:"dir" default:"cluster" placeholder:"DIR" help:"Folder for the files (default ./cluster)."`
 	JSON    bool     `name:"json" help:"Print JSON, for programs."`
@@ -51,12 +53,20 @@ func (c *Command) Run(s *session.Session) error {
 			return err
 		}
 	}
+	if c.From {
+		plan.choosePorts()
+	}
 	if err := plan.check(); err != nil {
 		return err
 	}
 	result, err := plan.write()
 	if err != nil {
 		return err
+	}
+	if c.InPlace && filepath.IsAbs(c.Backup) { // Elsewhere it is a volume of the nodes, which must be mounted.
+		if err := os.MkdirAll(c.Backup, 0o700); err != nil {
+			return err
+		}
 	}
 	for _, warning := range plan.warnings() {
 		s.Note("Warning: %s", warning)
@@ -75,19 +85,24 @@ func (c *Command) Run(s *session.Session) error {
 
 func (c *Command) next(plan *cluster) (lines []string) {
 	path := func(name string) string { return shellWord(filepath.Join(c.Dir, name)) }
-	switch deploy := "sh " + path("deploy.sh"); {
-	case c.InPlace:
+	start := func(file, after string) (lines []string) {
 		for _, n := range plan.Nodes {
-			lines = append(lines, "chronik-server start --config "+path(n.Folder()+"/chronik.toml")+" &")
+			lines = append(lines, "chronik-server start --config "+path(n.Folder()+"/"+file)+after)
 		}
+		return lines
+	}
+	switch deploy := "sh " + path("deploy.sh"); {
 	case c.From:
-		lines = []string{
-			"chronik-server user set admin --new-password-file " + path(passwordFile) +
-				" --server " + shellWord(plan.Nodes[0].open.settings.Advertise.Kafka),
-			deploy,
-			"# Give each application a user and ACLs, and move it to " + plan.Servers(),
-			deploy + " --finish",
+		first, second := []string{deploy}, []string{deploy + " --finish"}
+		if c.InPlace {
+			const restart = " & # in place of the running node, once all are ready"
+			first, second = start("transition.toml", restart), start("chronik.toml", restart)
 		}
+		lines = slices.Concat([]string{"chronik-server user set admin --new-password-file " + path(passwordFile) +
+			" --server " + shellWord(plan.Nodes[0].open.settings.Advertise.Kafka)},
+			first, []string{"# Give each application a user and ACLs, and move it to " + plan.Servers()}, second)
+	case c.InPlace:
+		lines = start("chronik.toml", " &")
 	default:
 		lines = []string{deploy}
 	}

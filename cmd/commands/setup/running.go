@@ -21,8 +21,7 @@ type openNode struct {
 	source   *config.Source
 }
 
-// addRunning adds the node that has this file. Its secured listener takes the first free port after the
-// open one.
+// addRunning adds the node that has this file.
 func (c *cluster) addRunning(path string) error {
 	old, source, err := session.ReadSettings(path, nil)
 	switch {
@@ -36,11 +35,7 @@ func (c *cluster) addRunning(path string) error {
 	}
 	n := &node{
 		Cluster: c, ID: old.NodeID, open: &openNode{old, source}, Raft: old.Advertise.Raft, BindRaft: old.Bind.Raft,
-		Kafka: nextPort(old.Advertise.Kafka), BindKafka: nextPort(old.Bind.Kafka), HTTP: old.Bind.Metrics,
-	}
-	taken := []int{portOf(n.BindRaft), portOf(n.HTTP), portOf(old.Registry.Bind)}
-	for slices.Contains(taken, portOf(n.BindKafka)) || n.Kafka == n.Raft {
-		n.Kafka, n.BindKafka = nextPort(n.Kafka), nextPort(n.BindKafka)
+		Kafka: old.Advertise.Kafka, BindKafka: old.Bind.Kafka, HTTP: old.Bind.Metrics,
 	}
 	if n.Host, err = pki.ParseHost(hostOf(n.Kafka)); err != nil {
 		return ops.Misuse("%s: %v", path, err)
@@ -50,6 +45,26 @@ func (c *cluster) addRunning(path string) error {
 	}
 	c.Nodes = append(c.Nodes, n)
 	return nil
+}
+
+// choosePorts gives the secured listener of each running node the first port after its open one that no node
+// of its machine uses.
+func (c *cluster) choosePorts() {
+	for _, n := range c.Nodes {
+		var taken []int
+		for _, other := range c.Nodes {
+			if old := other.open.settings; n.sharesMachine(other) {
+				for _, address := range []string{
+					old.Bind.Kafka, other.BindKafka, other.BindRaft, other.HTTP, old.Registry.Bind,
+				} {
+					taken = append(taken, portOf(address))
+				}
+			}
+		}
+		for slices.Contains(taken, portOf(n.BindKafka)) || n.Kafka == n.Raft {
+			n.Kafka, n.BindKafka = nextPort(n.Kafka), nextPort(n.BindKafka)
+		}
+	}
 }
 
 // checkPeers refuses to leave out a node, which the second restart would cut off.
