@@ -140,7 +140,8 @@ func addRule(v *pageRequest) (ops.Change, error) {
 	lines := func(field string) []string { return linesIn(v.form.Get(field)) }
 	one := access.Purpose{
 		Who: v.value("user"), What: v.form.Get("what"), Names: lines("on"), Groups: lines("group"),
-		Transactions: lines("transaction"), Hosts: strings.Fields(v.form.Get("host")),
+		Transactions: lines("transaction"),
+		Hosts:        strings.Fields(strings.ReplaceAll(v.form.Get("host"), ",", " ")),
 	}
 	if what, found := strings.CutSuffix(one.What, onSubjects); found {
 		one.What, one.Names, one.Subjects = what, nil, one.Names

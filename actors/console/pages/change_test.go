@@ -100,6 +100,12 @@ var sameChanges = []sameChange{
 	{"acl allow dora read pay/ments", "accessuser", "/access/users/dora", "do=rule&what=read&on=pay/ments", refuses, "can have the name"},
 	{"acl allow dora read orders", "accessuser", "/access/users/dora", "do=rule&what=read&on=orders", passes, "needs the permission to read with that group"},
 	{"acl allow doar write orders", "accessuser", "/access/users/doar", "do=rule&what=write&on=orders", passes, `no user "doar" yet`},
+	{"acl deny Group:opps read orders", "accessuser", "/access/users/Group:opps", "do=rule&may=not&what=read&on=orders", passes, "no members yet"},
+	{"acl allow dora group a,b", "accessuser", "/access/users/dora", "do=rule&what=group&on=a,b", asks, "part of one name"},
+	{
+		"acl allow dora write orders --host 10.0.0.1,10.0.0.2", "accessuser", "/access/users/dora",
+		"do=rule&what=write&on=orders&host=10.0.0.1,10.0.0.2", passes, "from 10.0.0.1 and 10.0.0.2",
+	},
 	{"acl allow * read orders", "accessuser", "/access/users/*", "do=rule&what=read&on=orders", asks, "have not logged in"},
 	{"acl allow Group:guests read orders", "accessuser", "/access/users/Group:guests", "do=rule&what=read&on=orders", asks, "have not logged in"},
 	{"acl allow dora admin", "accessuser", "/access/users/dora", "do=rule&what=admin", asks, "can change all ACLs"},

@@ -145,7 +145,7 @@ func statusOf(err error) int {
 		return http.StatusNotFound
 	case isForbidden(err):
 		return http.StatusForbidden
-	case ops.IsMisuse(err), errors.As(err, new(*refusedError)):
+	case ops.IsMisuse(err), errors.Is(err, kerr.PolicyViolation), errors.As(err, new(*refusedError)):
 		return http.StatusBadRequest
 	}
 	return http.StatusServiceUnavailable

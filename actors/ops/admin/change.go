@@ -151,7 +151,8 @@ func (o *Options) perform(r *http.Request, change Change) (int, Changed) {
 }
 
 // UnknownOutcome begins the message of a change that was submitted and not answered.
-const UnknownOutcome = "no answer in time, so the change may or may not have been made"
+const UnknownOutcome = "no answer in time, so the change may or may not have been made; " +
+	"check whether the cluster has a quorum"
 
 // isUnanswered reports whether the controller may have made a change in spite of its error.
 func isUnanswered(err error) bool {

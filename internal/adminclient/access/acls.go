@@ -162,6 +162,11 @@ func (p *Purpose) plan(s *ops.Session, permission kmsg.ACLPermissionType) (*ops.
 		return nil, err
 	}
 	noteUnknown(s, after, p.Who)
+	for _, one := range rules {
+		if one.Type != kmsg.ACLResourceTypeUser && one.Host == rules[0].Host && strings.Contains(one.Name, ",") {
+			plan.Warnings = append(plan.Warnings, "The commas are part of one name: "+one.resource().String()+".")
+		}
+	}
 	about, described := after.Principals[p.Who]
 	if about.SuperUser {
 		s.Note("No ACL applies to %s, because super users may do everything.", quoted(NameOf(p.Who)))

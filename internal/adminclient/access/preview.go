@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -54,13 +55,16 @@ func preview(s *ops.Session, client *kgo.Client, plan *ops.Plan, change acl.Prop
 	return result, err
 }
 
-// noteUnknown points out the users that nothing in the cluster names yet.
-func noteUnknown(s *ops.Session, known acl.Preview, principals ...string) {
-	for _, principal := range principals {
-		if one, described := known.Principals[principal]; described && !one.Known && isUser(principal) {
-			s.Note("There is no user %s yet. Check the spelling, unless the login is by certificate or token.",
-				quoted(NameOf(principal)))
-		}
+// noteUnknown points out a user or a role that nothing in the cluster names yet.
+func noteUnknown(s *ops.Session, known acl.Preview, principal string) {
+	switch one, described := known.Principals[principal]; {
+	case !described || one.Known:
+	case isUser(principal):
+		s.Note("There is no user %s yet. Check the spelling, unless the login is by certificate or token.",
+			quoted(NameOf(principal)))
+	case strings.HasPrefix(principal, acl.GroupPrefix):
+		s.Note("The role %s has no members yet. Check the spelling, unless tokens name it.",
+			quoted(groupOf(principal)))
 	}
 }
 

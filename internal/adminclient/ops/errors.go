@@ -84,7 +84,7 @@ func Explain(err error) error {
 	case errors.Is(err, kerr.TopicAuthorizationFailed), errors.Is(err, kerr.GroupAuthorizationFailed),
 		errors.Is(err, kerr.ClusterAuthorizationFailed), errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
 		return fmt.Errorf("%w; an administrator can allow it: see chronik-server acl --help", err)
-	case errors.As(err, &call):
+	case errors.As(err, &call), errors.Is(err, ErrUnknownOutcome):
 		return err
 	case errors.As(err, new(x509.UnknownAuthorityError)) && !strings.Contains(err.Error(), "-ca "):
 		return fmt.Errorf("%w; --ca names the authority that signed the certificates of all nodes", err)

@@ -90,7 +90,8 @@ func (p *Plan) Apply() error { return Outcome(p.Send()) }
 // Outcome wraps the error of a change in ErrUnknownOutcome if the cluster has not answered.
 func Outcome(err error) error {
 	if IsUnanswered(err) && !errors.Is(err, ErrUnknownOutcome) {
-		return fmt.Errorf("%w, and can still take effect; check before you repeat it: %w", ErrUnknownOutcome, err)
+		return fmt.Errorf("%w, and can still take effect; check that, and whether the cluster has a quorum, "+
+			"before you repeat it: %w", ErrUnknownOutcome, err)
 	}
 	return err
 }
