@@ -5,7 +5,6 @@ import (
 	"embed"
 	"fmt"
 	"net"
-	"net/netip"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -69,7 +68,7 @@ func (c *cluster) addNew(given string) error {
 		port = strconv.Itoa(firstKafkaPort + earlier)
 	}
 	bind, raftPort := "0.0.0.0", strconv.Itoa(firstRaftPort+earlier)
-	if isLoopback(host) {
+	if config.IsLoopback(host) {
 		bind = strings.Replace(host, "localhost", "127.0.0.1", 1)
 	}
 	n.Kafka, n.BindKafka = net.JoinHostPort(host, port), net.JoinHostPort(bind, port)
@@ -86,7 +85,7 @@ func (c *cluster) check() error {
 			switch {
 			case n.ID == other.ID:
 				return ops.Misuse("two files are those of node %d", n.ID)
-			case isLoopback(n.Host) != isLoopback(other.Host):
+			case config.IsLoopback(n.Host) != config.IsLoopback(other.Host):
 				return ops.Misuse("%s and %s cannot reach each other, since one is on loopback", other.Host, n.Host)
 			case n.sharesMachine(other) && !c.InPlace:
 				return ops.Misuse("nodes %d and %d are on one machine, where the packages run only one; "+
@@ -143,12 +142,7 @@ func (n *node) Path(name string) string {
 }
 
 func (n *node) sharesMachine(other *node) bool {
-	return n.Host == other.Host || isLoopback(n.Host) && isLoopback(other.Host)
-}
-
-func isLoopback(host string) bool {
-	address, _ := netip.ParseAddr(host) // A name gives the zero address.
-	return address.IsLoopback() || host == "localhost"
+	return n.Host == other.Host || config.IsLoopback(n.Host) && config.IsLoopback(other.Host)
 }
 
 // render panics on an error, since the templates are a part of the program.

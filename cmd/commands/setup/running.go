@@ -40,7 +40,7 @@ func (c *cluster) addRunning(path string) error {
 	if n.Host, err = pki.ParseHost(hostOf(n.Kafka)); err != nil {
 		return ops.Misuse("%s: %v", path, err)
 	}
-	if host, port, _ := net.SplitHostPort(n.HTTP); isLoopback(host) { // It now gets TLS and logins.
+	if host, port, _ := net.SplitHostPort(n.HTTP); config.IsLoopback(host) { // It now gets TLS and logins.
 		n.HTTP = net.JoinHostPort(hostOf(n.BindKafka), port)
 	}
 	c.Nodes = append(c.Nodes, n)
