@@ -44,6 +44,13 @@ func withLogins(t *testing.T, test func(*testing.T, *cluster)) {
 	synctest.Test(t, func(t *testing.T) { test(t, startCluster(t, true)) })
 }
 
+// withPublicStatus is withLogins without admin.require_login, so every user sees the pages of the cluster.
+func withPublicStatus(t *testing.T, test func(*testing.T, *cluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		test(t, startCluster(t, true, func(o *broker.Options) { o.Config.Admin.RequireLogin = false }))
+	})
+}
+
 func startCluster(t *testing.T, logins bool, changes ...func(*broker.Options)) *cluster {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout)

@@ -89,7 +89,7 @@ func TestPagesSayWhatTheyMayDo(t *testing.T) {
 
 // TestRoutesGoOnAsTheyWere: programs get the routes, also the list of them at /, and files have a tag.
 func TestRoutesGoOnAsTheyWere(t *testing.T) {
-	withLogins(t, func(t *testing.T, c *cluster) {
+	withPublicStatus(t, func(t *testing.T, c *cluster) {
 		b := c.browse(1)
 		for path, want := range map[string]string{
 			"/": "/metrics\n", "/healthz": "ok", "/metrics": "chronik_connections", "/admin/status": `"cluster_id"`,

@@ -48,7 +48,7 @@ func TestNoDataIsGivenUpByAccident(t *testing.T) {
 
 // TestNodesAreBalancedByWhoMay: others get a sentence.
 func TestNodesAreBalancedByWhoMay(t *testing.T) {
-	withLogins(t, func(t *testing.T, c *cluster) {
+	withPublicStatus(t, func(t *testing.T, c *cluster) {
 		c.create("orders", 6)
 		again := formOf("do", "balance").Encode()
 		b := c.browse(2).as(stage.Admin, stage.Password)

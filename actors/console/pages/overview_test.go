@@ -66,7 +66,7 @@ func TestAStoppedNodeIsOneAlarmAndDelaysNoPage(t *testing.T) {
 }
 
 func TestClusterPagesShowOnlyWhatACLsAllow(t *testing.T) {
-	withLogins(t, func(t *testing.T, c *cluster) {
+	withPublicStatus(t, func(t *testing.T, c *cluster) {
 		c.fill("orders", "payments")
 		c.commit("billing", "orders", 1)
 		time.Sleep(6 * time.Second)

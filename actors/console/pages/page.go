@@ -55,12 +55,12 @@ func (s *site) handleGet(one *page) http.HandlerFunc {
 			}
 			return
 		}
-		flash := v.flash(w, r)
 		data, err := one.show(v)
 		if one.fallback != "" && isForbidden(err) {
 			http.Redirect(w, r, one.fallback, http.StatusSeeOther)
 			return
 		}
+		flash := v.flash(w, r)
 		if err != nil {
 			v.fail(w, err)
 			return

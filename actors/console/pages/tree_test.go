@@ -61,7 +61,7 @@ func TestAnActorThatIsMadeToFailHeals(t *testing.T) {
 
 // TestWhoMayNotMakesNothingFail: it takes the lacks the permission ALTER.
 func TestWhoMayNotMakesNothingFail(t *testing.T) {
-	withLogins(t, func(t *testing.T, c *cluster) {
+	withPublicStatus(t, func(t *testing.T, c *cluster) {
 		b := c.looker(1, "carl")
 		again := formOf("do", "fail", "how", "once").Encode()
 		status, text := b.post("/tree/1/broker/storage/janitor", "again", again)

@@ -67,7 +67,6 @@ func (o Options) Configure(n *testcluster.Node) {
 		c.Listeners = []config.Listener{{Name: "people", Bind: c.Bind.Kafka, SASL: []string{config.Plain}}}
 		c.Bind.Kafka, c.Access.ACLs, c.Access.SuperUsers = config.Off, true, "User:"+Admin
 		c.Access.FirstUser = Admin + ":" + Password
-		c.Admin.RequireLogin = false // Users without a permission on the cluster then see its pages too.
 	}
 	if o.Registry {
 		c.Registry.Bind = config.On
