@@ -215,7 +215,7 @@ func TestGroupsAreMoved(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 	asked := chronik(t, "group", "seek", "moved", "--to", "start").atTerminal(t, 80)
-	asked.sees("Move group moved?")
+	asked.sees("Reset the offsets of group moved?")
 	asked.types("y\r")
 	if status, _ := asked.ends(); status != 0 || positions(t, "moved", "moved", 2)[0] != 0 {
 		t.Errorf("a yes at the terminal did not move the group (status %d)", status)

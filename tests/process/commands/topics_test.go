@@ -112,7 +112,7 @@ func TestDeletingATopicAsks(t *testing.T) {
 	chronik(t, "topic", "create", "asked").succeeds(t)
 	for _, answer := range []string{"\r", "no\r", "\x03"} {
 		screen := chronik(t, "topic", "delete", "asked").atTerminal(t, 80)
-		screen.sees("Delete 1 topic with all records? [y/N] ")
+		screen.sees("Delete topic asked? [y/N] ")
 		screen.types(answer)
 		if status, shown := screen.ends(); status != 1 || strings.Contains(shown, "deleted") {
 			t.Errorf("%q: got %d, %s", answer, status, shown)
