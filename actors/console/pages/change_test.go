@@ -106,6 +106,7 @@ var sameChanges = []sameChange{
 		"acl allow dora write orders --host 10.0.0.1,10.0.0.2", "accessuser", "/access/users/dora",
 		"do=rule&what=write&on=orders&host=10.0.0.1,10.0.0.2", passes, "from 10.0.0.1 and 10.0.0.2",
 	},
+	{"acl deny dora group a,_b", "accessuser", "/access/users/dora", "do=rule&may=not&what=group&on=a,+b", asks, "part of one name"},
 	{"acl allow * read orders", "accessuser", "/access/users/*", "do=rule&what=read&on=orders", asks, "have not logged in"},
 	{"acl allow Group:guests read orders", "accessuser", "/access/users/Group:guests", "do=rule&what=read&on=orders", asks, "have not logged in"},
 	{"acl allow dora admin", "accessuser", "/access/users/dora", "do=rule&what=admin", asks, "can change all ACLs"},

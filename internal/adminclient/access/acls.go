@@ -162,11 +162,7 @@ func (p *Purpose) plan(s *ops.Session, permission kmsg.ACLPermissionType) (*ops.
 		return nil, err
 	}
 	noteUnknown(s, after, p.Who)
-	for _, one := range rules {
-		if one.Type != kmsg.ACLResourceTypeUser && one.Host == rules[0].Host && strings.Contains(one.Name, ",") {
-			plan.Warnings = append(plan.Warnings, "The commas are part of one name: "+one.resource().String()+".")
-		}
-	}
+	lists := possibleLists(rules)
 	about, described := after.Principals[p.Who]
 	if about.SuperUser {
 		s.Note("No ACL applies to %s, because super users may do everything.", quoted(NameOf(p.Who)))
@@ -174,8 +170,10 @@ func (p *Purpose) plan(s *ops.Session, permission kmsg.ACLPermissionType) (*ops.
 	if permission == kmsg.ACLPermissionTypeDeny {
 		plan.Question, plan.Verb = "Deny this?", "Deny"
 		plan.Facts = append(plan.Facts, "That counts whatever else allows it.")
+		plan.Harms = lists // If a list was meant, its names stay open.
 		return plan, nil
 	}
+	plan.Warnings = append(plan.Warnings, lists...)
 	switch {
 	case p.Who == anonymous || p.Who == userPrefix+wildcard || about.HasAnonymous:
 		plan.Harms = []string{"Then " + says + ". That includes clients that have not logged in."}
@@ -186,6 +184,16 @@ func (p *Purpose) plan(s *ops.Session, permission kmsg.ACLPermissionType) (*ops.
 		s.Note("A consumer in a group also needs the permission to read with that group: --group NAME gives it.")
 	}
 	return plan, nil
+}
+
+// possibleLists returns a sentence for each name with a comma, which a group or a subject may well have.
+func possibleLists(rules []Rule) (sentences []string) {
+	for _, one := range rules {
+		if one.Type != kmsg.ACLResourceTypeUser && strings.Contains(one.Name, ",") {
+			sentences = append(sentences, "The commas are part of one name: "+one.resource().String()+".")
+		}
+	}
+	return slices.Compact(sentences)
 }
 
 func makesAdmin(rule Rule) bool {

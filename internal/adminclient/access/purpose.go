@@ -144,8 +144,8 @@ func trimAll(names []string) []string {
 	return trimmed
 }
 
-// checkNames refuses the rules for a name that no topic can have, and for what looks like a list of names.
-// The cluster would store them, and they would match nothing.
+// checkNames refuses the rules for a name that no topic can have. The cluster would store them, and they
+// would match nothing.
 func checkNames(rules []Rule) error {
 	for _, one := range rules {
 		_, isSubject := one.Binding().Subject()
@@ -155,8 +155,7 @@ func checkNames(rules []Rule) error {
 		}
 		isTopic := one.Type == kmsg.ACLResourceTypeTopic && !isSubject && name != wildcard
 		switch {
-		case isTopic && strings.Contains(name, ","),
-			one.Type != kmsg.ACLResourceTypeUser && strings.Contains(name, ", "):
+		case isTopic && strings.Contains(name, ","):
 			return ops.Misuse("%s is not one name; give each name by itself, without commas", quoted(one.Name))
 		case isTopic && image.InvalidTopicName(name) != "":
 			return ops.Misuse("no topic can have the name %s: those have letters, digits, . _ and - only",

@@ -194,6 +194,7 @@ func TestReadersThatCannotBeSeen(t *testing.T) {
 	committed(t, "gaps-readers", "gaps-orders")
 	secret := joined(t, "gaps-visitor")
 	chronik(t, "acl", "allow", "gaps-visitor", "describe", "cluster", "gaps-orders").succeeds(t)
+	chronik(t, "acl", "allow", "gaps-visitor", "delete", "gaps-orders").succeeds(t)
 	for _, arguments := range [][]string{{"topic", "show", "gaps-orders"}, {"topic", "delete", "gaps-orders"}} {
 		got := chronik(t, arguments...).as("gaps-visitor", secret).run(t)
 		if !strings.Contains(got.out, "maybe others") || !strings.Contains(got.errors, "could not be asked") {
