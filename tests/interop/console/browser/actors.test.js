@@ -70,12 +70,11 @@ test("a node leaves when its replicas have moved, and loses none by accident", a
   const page = await visit(t, "/nodes");
   await page.getByLabel("Node", { exact: true }).selectOption("3");
   await page.getByRole("button", { name: "Remove…" }).click();
-  await page.getByText("replicas move to other nodes first").waitFor();
-  await page.getByRole("button", { name: "Remove" }).click();
   await page.getByText("Nothing is lost by that, but it has to be allowed.").waitFor();
 
   await page.getByLabel("Go on with fewer replicas").check();
   await page.getByRole("button", { name: "Remove…" }).click();
+  await page.getByText("replicas move to other nodes first").waitFor();
   await page.getByRole("button", { name: "Remove" }).click();
   await page.getByText("Node 3 is being removed.").waitFor();
   await page.getByRole("region", { name: "Node 3" }).waitFor({ state: "detached" });

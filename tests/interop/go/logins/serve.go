@@ -33,6 +33,7 @@ jwks = "%[3]s/keys"
 issuer = "%[3]s"
 audience = "%[4]s"
 scope = "kafka"
+user_prefix = "" # The token has the name of the user that also logs in with a password.
 [[listeners]]
 name = "logins"
 bind = "%[5]s"
