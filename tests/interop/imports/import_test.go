@@ -157,7 +157,7 @@ func startChronik(t *testing.T, data string, environment ...string) *node.Proces
 // start starts an import.
 func start(t *testing.T, source, target string, more ...string) *exec.Cmd {
 	t.Helper()
-	command := exec.CommandContext(bounded(t), program, append([]string{"import", "--from", source, "--server", target, "--yes"}, more...)...)
+	command := exec.CommandContext(bounded(t), program, append([]string{"import", "--from", source, "--server", target, "--without", "acls", "--yes"}, more...)...)
 	command.Env = []string{"HOME=" + t.TempDir()}
 	log, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	if err != nil {
