@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -92,6 +93,9 @@ type Options struct {
 	Addressing string // one of the Addressing constants; empty: AddressingAuto
 	Encryption string // one of the Encryption constants; empty: EncryptionNone
 	KMSKeyID   string // id, alias or ARN of the key for EncryptionKMS; empty: the service's default key
+
+	// Dial opens a connection to the service, below TLS. The default is TCP.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	// Count, if set, is called once for each HTTP request or operation on a folder, from any goroutine, with
 	// "get", "put", "list" or "delete" and the bytes of objects that were moved. ErrMissing and ErrExists are

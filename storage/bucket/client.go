@@ -46,7 +46,7 @@ func newS3(at location, options Options) (*s3, error) {
 	if region == "" && !strings.HasSuffix(endpoint.Hostname(), ".amazonaws.com") {
 		region = defaultRegion
 	}
-	watched := newTransport(trust, options.Count)
+	watched := newTransport(trust, options)
 	client, err := minio.NewCore(endpoint.Host, &minio.Options{
 		Creds: keys, Secure: endpoint.Scheme == "https", Region: region, Transport: watched,
 		BucketLookup: lookup,

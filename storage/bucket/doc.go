@@ -4,7 +4,8 @@
 //   - An object is there whole or not at all, and durable when Put returns nil.
 //   - An object is never overwritten. S3 is asked for that with If-None-Match; a service that ignores the
 //     header does overwrite, so callers also choose names that are used once. A service that answers the
-//     header with 501 is asked for the object before each upload.
+//     header with NotImplemented is asked for the object before each upload.
+//   - Only the service's own answer says that an object is missing, empty, stored or removed (s3_answer.go).
 //   - The receiving side compares what it got with the MD5 of the body. What is read is not checked here: a
 //     range has no checksum, so callers bring their own.
 //   - After any error of Put but ErrExists the object may be there or not.

@@ -67,9 +67,9 @@ func inVirtualTime(t *testing.T, test func(*testing.T, *mock)) {
 
 // open returns a bucket that is connected to a mock of inVirtualTime.
 func (m *mock) open(t *testing.T, options Options) Bucket {
+	options.Dial = m.dial
 	b := open(t, options)
-	next := b.(checked).store.(*s3).transport.next
-	next.Proxy, next.DialContext = nil, m.dial
+	b.(checked).store.(*s3).transport.next.Proxy = nil
 	return b
 }
 
@@ -124,6 +124,7 @@ func (m *mock) serve(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "BadDigest")
 	default:
 		m.objects[key] = body
+		w.Header().Set("ETag", `"no-md5"`)
 	}
 }
 

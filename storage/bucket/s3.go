@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ type s3 struct {
 	keys       *credentials.Credentials
 	encryption encrypt.ServerSide // nil if uploads ask for none
 
-	unconditional atomic.Bool // the service answers If-None-Match with 501
+	unconditional atomic.Bool // the service answers If-None-Match with NotImplemented
 	uploading     sync.Map    // the names for which putIfAbsent is running
 }
 
@@ -68,6 +69,9 @@ func (s *s3) getRange(ctx context.Context, name string, into []byte, offset int6
 		return err
 	}
 	defer content.Close()
+	if info.Size == 0 {
+		return cmp.Or(s.confirmEmpty(ctx, name), errShort(end))
+	}
 	// A service may answer with the whole object, which will do if its beginning was asked for.
 	sent := header.Get("Content-Range")
 	if !strings.HasPrefix(sent, fmt.Sprintf("bytes %d-", offset)) && (sent != "" || offset > 0) {
@@ -93,10 +97,13 @@ func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, e
 		if info.Size >= 0 {
 			data = make([]byte, info.Size)
 			_, err = io.ReadFull(content, data)
-			return err
+		} else {
+			data, err = io.ReadAll(io.LimitReader(content, min(limit, maxObjectBytes)+1))
 		}
-		data, err = io.ReadAll(io.LimitReader(content, min(limit, maxObjectBytes)+1))
-		if most := min(limit, maxObjectBytes); int64(len(data)) > most {
+		if err == nil && len(data) == 0 {
+			return s.confirmEmpty(ctx, name)
+		}
+		if most := min(limit, maxObjectBytes); info.Size < 0 && int64(len(data)) > most {
 			return permanentError{fmt.Errorf("the object has more than the limit of %d bytes", most)}
 		}
 		return err

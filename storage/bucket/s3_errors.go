@@ -61,6 +61,12 @@ func responseOf(err error) minio.ErrorResponse {
 
 func taken(err error) bool { return responseOf(err).StatusCode == http.StatusPreconditionFailed }
 
+// notImplemented reports whether the service lacks a feature. Alibaba's OSS says so with the status 400.
+func notImplemented(err error) bool {
+	response := responseOf(err)
+	return response.StatusCode == http.StatusNotImplemented || response.Code == minio.NotImplemented
+}
+
 func outOfRange(err error) bool {
 	return responseOf(err).StatusCode == http.StatusRequestedRangeNotSatisfiable
 }
@@ -108,7 +114,7 @@ func (s *s3) explain(err error) error {
 	case response.Code == "AccessDenied" && s.encryption != nil: // The permission may be one for the KMS key.
 		words += ": " + s.quote(response.Message)
 	case known:
-	case response.StatusCode == http.StatusNotImplemented:
+	case notImplemented(err):
 		words = "the service lacks a feature: " + s.quote(response.Message)
 	case response.StatusCode == http.StatusTooManyRequests:
 		words = wordsThrottled

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"io"
-	"net/http"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -15,7 +14,7 @@ func (s *s3) put(ctx context.Context, name string, body Body) (attempts int, err
 		attempts++
 		if !s.unconditional.Load() {
 			err := s.upload(ctx, name, body, true)
-			if responseOf(err).StatusCode != http.StatusNotImplemented {
+			if !notImplemented(err) {
 				return err
 			}
 		}
@@ -39,7 +38,7 @@ func (s *s3) putIfAbsent(ctx context.Context, name string, body Body) error {
 		return err
 	}
 	err := s.upload(ctx, name, body, false)
-	if err == nil { // Only now is it certain that the 501 was about the condition, and not about encryption.
+	if err == nil { // Only now is it certain that the refusal was about the condition, not about encryption.
 		s.unconditional.Store(true)
 	}
 	return err

@@ -9,6 +9,12 @@ import (
 )
 
 func TestAServiceWithoutConditionalWritesKeepsItsObjects(t *testing.T) {
+	for _, status := range []int{http.StatusNotImplemented, http.StatusBadRequest} {
+		testWithoutConditionalWrites(t, status)
+	}
+}
+
+func testWithoutConditionalWrites(t *testing.T, status int) {
 	inVirtualTime(t, func(t *testing.T, m *mock) {
 		var refused atomic.Int32
 		m.intercept(func(w http.ResponseWriter, r *http.Request) bool {
@@ -16,7 +22,7 @@ func TestAServiceWithoutConditionalWritesKeepsItsObjects(t *testing.T) {
 				return false
 			}
 			refused.Add(1)
-			refuse(w, http.StatusNotImplemented, "NotImplemented")
+			refuse(w, status, "NotImplemented")
 			return true
 		})
 		b, ctx := m.open(t, m.options()), t.Context()
@@ -62,7 +68,6 @@ func TestOnlyUploadsAskForEncryption(t *testing.T) {
 					want = c.want
 				}
 				equal(t, fmt.Sprint(r.Header[header], r.Header[header+"-Aws-Kms-Key-Id"]), nil, want)
-				w.Header().Set("ETag", `"no-md5"`)
 				return false
 			})
 			options := m.options()

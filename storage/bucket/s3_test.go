@@ -70,14 +70,6 @@ func TestAnotherTimeInARefusalIsTakenForItsCause(t *testing.T) {
 	says(t, open(t, m.options()).Remove(t.Context(), "a"), "clocks")
 }
 
-// A proxy in front of the service, or a wrong endpoint, has a 404 of its own.
-func TestAForeign404IsNoEmptyListing(t *testing.T) {
-	m := newMock(t)
-	m.intercept(func(w http.ResponseWriter, r *http.Request) bool { http.NotFound(w, r); return true })
-	_, err := open(t, m.options()).List(t.Context(), "a")
-	says(t, err, "404")
-}
-
 func TestABodyThatIsCutIsAskedForAgain(t *testing.T) {
 	m := newMock(t)
 	b := open(t, m.options())

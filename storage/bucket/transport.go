@@ -43,10 +43,13 @@ type transport struct {
 	skew  atomic.Int64 // between our clock and that in the last answer, as a time.Duration
 }
 
-func newTransport(trust *tls.Config, count func(string, int64, error)) *transport {
-	return &transport{count: count, next: &http.Transport{
+func newTransport(trust *tls.Config, options Options) *transport {
+	if options.Dial == nil {
+		options.Dial = (&net.Dialer{Timeout: dialTime}).DialContext
+	}
+	return &transport{count: options.Count, next: &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         (&net.Dialer{Timeout: dialTime}).DialContext,
+		DialContext:         options.Dial,
 		TLSClientConfig:     trust,
 		TLSHandshakeTimeout: dialTime,
 		IdleConnTimeout:     idleTime,
@@ -94,6 +97,9 @@ func (t *transport) fetchPage(req *http.Request) (*http.Response, error) {
 		_ = xml.Unmarshal(page, &refusal) // the status has to do for a proxy that sends no XML
 		return nil, refusal
 	}
+	if resp.StatusCode < http.StatusMultipleChoices && !isListing(page) {
+		return nil, errForeign(resp.StatusCode)
+	}
 	resp.Body = io.NopCloser(bytes.NewReader(page))
 	return resp, nil
 }
@@ -127,6 +133,11 @@ func (t *transport) send(req *http.Request) (*http.Response, error) {
 		t.skew.Store(int64(time.Since(date)))
 	}
 	e.progress(0)
+	if err := vet(req, resp); err != nil {
+		_ = resp.Body.Close() // Nothing in it is of use.
+		e.end(err)
+		return nil, err
+	}
 	resp.Body = &receivedBody{ReadCloser: resp.Body, roundTrip: e, err: refusalOf(resp.StatusCode)}
 	return resp, nil
 }

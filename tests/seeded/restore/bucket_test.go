@@ -24,7 +24,8 @@ const (
 var errInjected = fmt.Errorf("injected fault: %w", syscall.EIO)
 
 func isInjected(err error) bool {
-	return err != nil && strings.Contains(err.Error(), errInjected.Error())
+	return err != nil && (strings.Contains(err.Error(), errInjected.Error()) ||
+		strings.Contains(err.Error(), "does not come from an S3 service"))
 }
 
 // fault says which operations of a bucket fail. The zero value lets all succeed.
@@ -33,11 +34,13 @@ type fault struct {
 	kind    vfs.OpKind // Only operations of this kind fail, unless it is empty.
 	after   int        // So many matching operations succeed first.
 	percent int        // Each later one fails with this probability.
+	bare    int        // Unless it is 0, a proxy answers requests with this status alone, and no operation fails.
 }
 
 // bucket is a folder in memory that all nodes of successive clusters mount.
 type bucket struct {
-	files vfs.FS
+	files   vfs.FS
+	service *service // Unless it is nil, the nodes of a history reach the folder through this S3 service.
 
 	mu       sync.Mutex
 	random   *rand.Rand
@@ -64,18 +67,26 @@ func (b *bucket) inject(op vfs.Op) error {
 	if *showLogs && (op.Kind == vfs.OpRename || op.Kind == vfs.OpRemove) {
 		fmt.Println("  ", time.Now().UTC().Format(clockLayout), op.Kind, op.Name)
 	}
-	f := &b.fault
-	if f.percent == 0 || !strings.Contains(op.Name, f.folder) || f.kind != "" && f.kind != op.Kind {
+	if b.fault.bare != 0 || !b.hits(op) {
 		return nil
 	}
-	if f.after--; f.after >= 0 || b.random.IntN(100) >= f.percent {
-		return nil
-	}
-	b.injected++
 	if op.Kind == vfs.OpWrite {
 		return &vfs.ShortWrite{Bytes: op.Length / 2, Err: errInjected}
 	}
 	return errInjected
+}
+
+// hits reports whether the fault meets an operation, and counts that. The caller holds the mutex.
+func (b *bucket) hits(op vfs.Op) bool {
+	f := &b.fault
+	if f.percent == 0 || !strings.Contains(op.Name, f.folder) || f.kind != "" && f.kind != op.Kind {
+		return false
+	}
+	if f.after--; f.after >= 0 || b.random.IntN(100) >= f.percent {
+		return false
+	}
+	b.injected++
+	return true
 }
 
 // setFault replaces the fault, and returns how many operations the former one has failed.

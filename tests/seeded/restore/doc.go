@@ -5,6 +5,7 @@
 // The commands run at random points of the history, often on a bucket that fails. A command that succeeds
 // must have produced what the model has. A command may fail only for a reason that the model knows, must
 // name that reason, and must succeed when it is repeated after the reason is gone.
+// With every third seed the bucket is an S3 service, whose proxy may answer with a bare 404, 400, 403 or 200.
 //
 //	go test ./tests/seeded/restore -run TestSeeds -seeds 1000 -v       many histories, with their outcomes
 //	go test ./tests/seeded/restore -run TestSeeds -seed 7 -seeds 1     one history; -logs adds the nodes' logs

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"time"
 
@@ -72,6 +73,10 @@ func newHistory(ctx context.Context, seed uint64) *history {
 // run plays the history. Each one ends with a backup and a restore.
 func (h *history) run() {
 	h.logf("backup_topics=%s lag=%s grace=%s", h.backupTopics, h.lag, h.grace)
+	if h.seed%3 == 0 {
+		h.logf("the bucket is behind an S3 service")
+		h.bucket.startService(h.ctx)
+	}
 	h.startCluster()
 	var steps []func()
 	for _, one := range []struct {
@@ -119,6 +124,7 @@ func (h *history) startCluster() {
 	h.logf("start a cluster of %d", nodes)
 	h.live = newCluster(h.ctx, nodes, h.bucket.newDisk, h.configure)
 	h.live.sorter = &h.sorter
+	h.bucket.connect(h.live)
 	h.live.start()
 }
 
@@ -145,6 +151,10 @@ func (h *history) randomFault() (f fault) {
 			kind: pick(h, vfs.OpRead, vfs.OpWrite, vfs.OpSyncDir, vfs.OpList, vfs.OpRemove)}
 	default:
 		return f
+	}
+	if h.bucket.service != nil && h.chance(75) {
+		f.bare = pick(h, http.StatusNotFound, http.StatusBadRequest, http.StatusForbidden, http.StatusOK)
+		h.count(fmt.Sprint("bare answer ", f.bare))
 	}
 	h.logf("  the bucket fails: %+v", f)
 	return f

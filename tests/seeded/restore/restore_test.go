@@ -15,7 +15,7 @@ import (
 
 // restoreCluster destroys the cluster and restores it into a new one, with which the history goes on.
 func (h *history) restoreCluster() {
-	s, command := h.newest(), &backup.Restore{From: mountPoint, Yes: true}
+	s, command := h.newest(), &backup.Restore{From: h.bucket.url(), Yes: true}
 	if older := pick(h, h.backups...); h.chance(40) {
 		s, command.Backup = older, older.name
 	}

@@ -35,7 +35,7 @@ var expectedOutcomes = []string{
 	"restore equal", "restore succeeded despite faults", "restore failed by faults", "restore of an older backup",
 	"restore of a restored cluster", "topic restore equal", "topic restore until a time", "import equal",
 	"import equal when repeated", "cluster of three", "restored records: compacted", "restored records: plain",
-	"restored records: tiered",
+	"restored records: tiered", "bare answer 404", "bare answer 400", "bare answer 403", "bare answer 200",
 }
 
 func TestSeeds(t *testing.T) {
@@ -103,7 +103,7 @@ func play(t *testing.T, seed uint64) (h *history, err error) {
 		defer cancel()
 		h = newHistory(ctx, seed)
 		err = catch(h.run)
-		err = errors.Join(err, catch(h.live.stop), catch(h.target.stop))
+		err = errors.Join(err, catch(h.live.stop), catch(h.target.stop), h.bucket.stopService())
 		time.Sleep(patience) // Virtual time ends with this function, and goroutines that sleep would never end.
 	})
 	return h, err

@@ -168,7 +168,7 @@ func (n *Node) coveredOffsets(ctx context.Context) (backups []map[manifest.Topic
 	if err != nil {
 		return nil, err
 	}
-	all, err := n.Store.list(ctx, ownership)
+	all, err := n.Store.listTwice(ctx, ownership)
 	if err != nil {
 		return nil, err
 	}

@@ -156,15 +156,25 @@ func (n *Node) prune(
 	if err != nil {
 		return err
 	}
-	if planted.RemoveNeededChunks {
-		kept = kept[:1]
-	}
 	var obsolete []string
 	for object := range listing {
 		id, ok := chunks.Parse(object)
 		if ok && id.Owner == ownership.Owner && id.Sequence < kept[0].name.Sequence {
 			obsolete = append(obsolete, object)
 		}
+	}
+	if len(obsolete) == 0 {
+		return nil
+	}
+	newest := kept[0].name
+	if kept, err = n.Store.listAgain(ctx, ownership, kept); err != nil {
+		return err
+	}
+	kept = slices.DeleteFunc(kept, func(one stored) bool {
+		return one.name.Owner != newest.Owner || one.name.Sequence > newest.Sequence
+	})
+	if planted.RemoveNeededChunks {
+		kept = kept[:1]
 	}
 	for i := 0; i < len(kept) && len(obsolete) > 0; i++ {
 		needed, err := n.Store.referencesOf(ctx, ownership.Root, kept[i])

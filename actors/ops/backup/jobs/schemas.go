@@ -159,7 +159,7 @@ func (n *Node) pruneSchemas(ctx context.Context, ownership archive.Ownership) er
 	if err != nil || len(listed) == 0 {
 		return err
 	}
-	all, err := n.Store.list(ctx, ownership)
+	all, err := n.Store.listTwice(ctx, ownership)
 	if err != nil {
 		return err
 	}

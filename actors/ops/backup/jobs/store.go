@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,6 +114,38 @@ func (s *Store) list(ctx context.Context, ownership archive.Ownership) ([]stored
 	return all, nil
 }
 
+// listAgain returns the backups that are in an earlier listing or in a new one, from new to old. No removal
+// rests on a single listing, since one that lacks a backup would cost that backup its records.
+func (s *Store) listAgain(ctx context.Context, ownership archive.Ownership, earlier []stored,
+) ([]stored, error) {
+	all, err := s.list(ctx, ownership)
+	all = append(all, earlier...)
+	slices.SortStableFunc(all, func(a, b stored) int { return b.name.Compare(a.name) })
+	return slices.CompactFunc(all, func(a, b stored) bool { return a.name == b.name }), err
+}
+
+// listTwice is list for a caller that removes what the backups do not need.
+func (s *Store) listTwice(ctx context.Context, ownership archive.Ownership) ([]stored, error) {
+	all, err := s.list(ctx, ownership)
+	if err != nil {
+		return nil, err
+	}
+	return s.listAgain(ctx, ownership, all)
+}
+
+// confirmMissing passes on the error of a read of a backup, but bucket.ErrMissing only if a new listing lacks
+// the backup too. Callers take such a backup for pruned, and may remove its records.
+func (s *Store) confirmMissing(ctx context.Context, one stored, readErr error) error {
+	if !errors.Is(readErr, bucket.ErrMissing) {
+		return readErr
+	}
+	objects, err := s.prefix.Bucket().List(ctx, path.Dir(one.Name))
+	if slices.ContainsFunc(objects, func(o bucket.Object) bool { return o.Name == one.Name }) {
+		return fmt.Errorf("%s lists backup %s, but does not find it when it is read", s, one.name)
+	}
+	return cmp.Or(err, readErr)
+}
+
 // noteLast forgets the references of a backup once it has a successor. Until then, on a service without
 // conditional writes, another node may have replaced it with one of the same size.
 func (s *Store) noteLast(one stored) {
@@ -144,7 +177,8 @@ func (s *Store) open(ctx context.Context, one stored) (*manifest.Manifest, error
 	if one.Bytes > manifest.MaxBytes {
 		return nil, fmt.Errorf("backup %s in %s %w: it has %d bytes", one.name, s, manifest.ErrDamaged, one.Bytes)
 	}
-	return s.read(ctx, one.Name)
+	m, err := s.read(ctx, one.Name)
+	return m, s.confirmMissing(ctx, one, err)
 }
 
 // newest returns the newest backup that can be read, nil if there is none, and what is wrong with newer ones.
@@ -239,7 +273,7 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 		return time.Time{}, nil
 	}
 	header := make([]byte, manifest.HeaderBytes)
-	err := s.prefix.Bucket().ReadAt(ctx, one.Name, header, 0)
+	err := s.confirmMissing(ctx, one, s.prefix.Bucket().ReadAt(ctx, one.Name, header, 0))
 	if err != nil && !errors.Is(err, bucket.ErrMissing) { // another node may have removed it
 		return time.Time{}, err
 	}
