@@ -69,7 +69,7 @@ func (r *remote) open(local *nodeStorage, fetcher kit.Address) error {
 	r.prefix.OwnedElsewhere(func() bool { return view.policy.State().Policy.OwnsBucket(view.self) })
 	local.home.Scrubber.CheckAlso(r.prefix.ScrubOwnership)
 	r.backups, r.metrics = jobs.NewStore(r.prefix), backup.NewMetrics(r.options.registry)
-	r.report.Backup.Store(new(backup.Health))
+	r.report.Backup.Store(&backup.Health{Unknown: true})
 	r.cache, err = partitionlog.OpenPartCache(r.options.FS, dir.Path(cacheDir), int64(settings.CacheBytes),
 		kit.Random.Uint32(), local.handles, func(fetch *partitionlog.RemoteFetch) { fetcher.Tell(fetch) })
 	for _, options := range local.partitions {

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,8 @@ type Declaration struct {
 	Peers    int               `json:"peers,omitempty"`    // the length of [[peers]]
 	Bucket   BucketAccess      `json:"bucket,omitempty"`
 
+	// Outage says that a node with BucketOwned has failed to reach the bucket a short while ago.
+	Outage bool `json:"outage,omitempty"`
 	// Program says that a program has assigned the settings. It names a default by no longer assigning a value.
 	Program bool `json:"program,omitempty"`
 	// DefaultListener says that the node has a plaintext listener only because its configuration names none.
@@ -153,8 +154,8 @@ func (d Declaration) after(earlier Declaration) Declaration {
 			d.Values[stored] = defaults.Get(key)
 		}
 	}
-	if slices.ContainsFunc(d.Features, isBucket) {
-		d.Bucket = cmp.Or(d.Bucket, earlier.Bucket)
+	if d.Bucket == "" && slices.ContainsFunc(d.Features, isBucket) {
+		d.Bucket, d.Outage = earlier.Bucket, earlier.Outage
 	}
 	return d
 }

@@ -278,10 +278,23 @@ func (p *Policy) ReachesBucket() bool {
 	return p.count(func(d Declaration) bool { return d.Bucket == BucketOwned || d.Bucket == BucketUnowned }) > 0
 }
 
+// BucketIsDoubted reports whether some node has not reached the bucket since its start.
+func (p *Policy) BucketIsDoubted() bool {
+	return p.count(func(d Declaration) bool { return d.Bucket == BucketFailing }) > 0
+}
+
+// isOutage reports whether the bucket itself fails, and not the settings of some nodes: at least half of the
+// nodes that have reached it no longer do. Not all have to say so, since a node that is down says nothing.
+func (p *Policy) isOutage() bool {
+	reached := p.count(func(d Declaration) bool { return d.Bucket != BucketFailing })
+	return 2*p.count(func(d Declaration) bool { return d.Outage }) >= reached
+}
+
 // excluded returns the nodes that cannot keep the policy. If no node can, none is better than another.
 func (p *Policy) excluded() (nodes []int32) {
+	isOutage := p.isOutage()
 	for id, d := range p.Nodes {
-		if len(p.lacking(d)) > 0 || d.Bucket == BucketFailing {
+		if len(p.lacking(d)) > 0 || d.Bucket == BucketFailing && !isOutage {
 			nodes = append(nodes, id)
 		}
 	}

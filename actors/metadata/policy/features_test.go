@@ -135,6 +135,20 @@ func TestAFailingBucketExcludesANodeUnlessItFailsForAll(t *testing.T) {
 	}
 }
 
+func TestNoNodeIsExcludedForAnOutageOfTheBucket(t *testing.T) {
+	c := newCluster(t, featured, featured, featured)
+	c.views[1].Hear(func(heard *Heard) { heard.Bucket = BucketFailing })
+	c.settle(1)
+	c.views[2].Hear(func(heard *Heard) { heard.Bucket = BucketOwned })
+	c.settle(2)
+	for _, outage := range []bool{false, true, false} {
+		c.views[3].Hear(func(heard *Heard) { heard.Bucket, heard.Outage = BucketOwned, outage })
+		if c.settle(3); c.image.Excluded(1) == outage || c.image.Excluded(3) || !c.state(3).Policy.OwnsBucket(2) {
+			t.Errorf("with the outage %t, %v are excluded", outage, c.state(3).Policy.excluded())
+		}
+	}
+}
+
 func TestARemovalCompletesAChangeOfFeatures(t *testing.T) {
 	c, changed := newCluster(t, both, both), secured.With(file{"remote.url": "/bucket"})
 	c.start(1, changed)

@@ -20,6 +20,7 @@ type Heard struct {
 	Peers  map[int32]Declaration
 	Policy *Policy // that of a member, which applies until this node's image has caught up
 	Bucket BucketAccess
+	Outage bool // see Declaration
 }
 
 // View derives the State of a node from its newest image whenever it is asked, so that no part of the node
@@ -90,7 +91,7 @@ func (in inputs) equivalent(other inputs) bool {
 func (v *View) derive(in inputs) *State {
 	node, stored := v.file.NodeID, in.image.Policy()
 	s := &State{Config: v.file, Own: v.own, revision: stored[image.PolicyRevision]}
-	s.Own.Bucket = in.heard.Bucket
+	s.Own.Bucket, s.Own.Outage = in.heard.Bucket, in.heard.Outage
 	if stored != nil {
 		s.Policy, s.Err = decode(stored)
 	}

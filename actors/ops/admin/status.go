@@ -76,6 +76,8 @@ type BackupStatus struct {
 	// TieredOnly are the tiered topics that no backup keeps after their deletion, limited like Uncovered.
 	TieredOnly      []string `json:"tiered_only_topics,omitempty"`
 	TieredOnlyCount int      `json:"tiered_only_count,omitempty"`
+	// CoverageUnknown says that both lists are empty because the node could not ask the bucket.
+	CoverageUnknown bool `json:"coverage_unknown,omitempty"`
 
 	Verified       time.Time `json:"verified,omitzero"` // when a backup was last verified
 	VerifiedBackup string    `json:"verified_backup,omitempty"`

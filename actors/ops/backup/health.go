@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/archive"
 )
 
 // The package comment says what these are for.
@@ -33,6 +34,8 @@ const (
 type Health struct {
 	Newest   *jobs.Written // nil if this node knows no backup
 	Problems []string      // a sentence for each, of all nodes
+	// Unknown says that the bucket has not answered, so there may be a later backup than Newest.
+	Unknown bool
 
 	Verification *jobs.Verification // the last one; nil if there was none
 	Damaged      bool               // Newest is known not to restore whole.
@@ -63,7 +66,8 @@ type monitor struct {
 	result     atomic.Pointer[probed] // of a probe that has ended
 	probed     time.Time              // when the last probe ended; zero if one is due
 	probeErr   error
-	generation int // incremented to invalidate the result of a running probe
+	informed   bool // the last probe has shown which backups this cluster has
+	generation int  // incremented to invalidate the result of a running probe
 
 	peers  map[int32]nodeHealth
 	polled map[int32]time.Time // since when the answer of a node is awaited
@@ -163,13 +167,18 @@ func (a *Actor) reprobe(c *kit.Context) {
 	a.maybeProbe(c)
 }
 
+// newestElsewhere returns the name of the newest backup that another node knows, or "".
+func (m *monitor) newestElsewhere() (name string) {
+	for _, peer := range m.peers {
+		name = max(name, peer.Newest)
+	}
+	return name
+}
+
 // maybeProbe reads the owner of the bucket and looks for a newer backup, if that is due.
 func (a *Actor) maybeProbe(c *kit.Context) {
 	m, node, pause := &a.monitor, a.options.Node, probeInterval
-	elsewhere := ""
-	for _, peer := range m.peers {
-		elsewhere = max(elsewhere, peer.Newest)
-	}
+	elsewhere := m.newestElsewhere()
 	if m.probeErr != nil || m.Newest == nil && elsewhere != "" {
 		pause = reprobeInterval
 	}
@@ -213,6 +222,7 @@ func (a *Actor) collectProbe(c *kit.Context) {
 		m.verifyErr = nil
 	}
 	m.State, m.probeErr, m.probed = result.state, result.err, c.Now()
+	m.informed = result.err == nil || errors.Is(result.err, archive.ErrForeign)
 	a.publish(c)
 }
 
@@ -299,6 +309,7 @@ func (a *Actor) publish(c *kit.Context) {
 	m := &a.monitor
 	health := &Health{
 		Newest: m.Newest, Problems: problems, Verification: m.Verification, Damaged: len(m.damage()) > 0,
+		Unknown: !m.informed && (m.Newest == nil || m.newestElsewhere() > m.Newest.Name),
 	}
 	verifyInterval, _ := a.options.Verification()
 	c.Guard(func() { a.options.Health.Store(health) })

@@ -11,21 +11,28 @@ import (
 	"github.com/chronik-go/chronik/internal/backoff"
 )
 
-const bucketTimeout = 15 * time.Second
+const (
+	bucketTimeout = 15 * time.Second
+	// outageLinger is how long a node declares an outage after its last failure. The nodes that have started
+	// during the outage find the bucket within that time, and so keep their leaders.
+	outageLinger = 45 * time.Second
+)
 
 var (
 	bucketBackoff  = backoff.Policy{Min: time.Second, Max: 15 * time.Second}
 	errOtherBucket = errors.New("it is not the bucket that the other nodes use")
 )
 
-// bucketCheck is the progress of finding the cluster's bucket. It ends with the first success after a start:
-// a later outage is not a fault of this node's settings, and usually hits all nodes.
+// bucketCheck is the progress of finding the cluster's bucket. It rests after the first success: a later
+// failure is not a fault of this node's settings. While another node fails, the check goes on, to tell the
+// wrong settings of that node from an outage of the bucket.
 type bucketCheck struct {
-	tasks kit.BackgroundTasks
-	began time.Time // of the running check; zero if none runs
-	due   time.Time
-	pause time.Duration
-	err   error // of the last check
+	tasks  kit.BackgroundTasks
+	began  time.Time // of the running check; zero if none runs
+	due    time.Time
+	pause  time.Duration
+	err    error     // of the last check
+	failed time.Time // when a check has last failed
 }
 
 type bucketChecked struct {
@@ -38,7 +45,8 @@ type bucketChecked struct {
 func (a *Actor) checkBucket(c *kit.Context, state *policy.State) {
 	b, owner := &a.bucket, a.options.BucketOwner
 	running := c.Now().Sub(b.began).Abs() < 2*bucketTimeout // After that, its result is lost.
-	if owner == nil || a.options.Peers == nil || running || state.Own.Bucket == policy.BucketOwned {
+	rests := state.Own.Bucket == policy.BucketOwned && !state.Own.Outage && !state.Policy.BucketIsDoubted()
+	if owner == nil || a.options.Peers == nil || running || rests {
 		return
 	}
 	cluster := a.options.Current.Image().ClusterID()
@@ -73,14 +81,22 @@ func (a *Actor) onBucketChecked(c *kit.Context, m bucketChecked) {
 	b.pause = bucketBackoff.Next(b.pause)
 	b.began, b.due, b.err = time.Time{}, c.Now().Add(b.pause), nil
 	if m.err != nil {
+		b.failed = c.Now()
 		b.err = fmt.Errorf("this node cannot use the bucket of the cluster; check remote.url, remote.endpoint, "+
 			"remote.access_key and remote.secret_key: %w", m.err)
 	}
-	if m.access == a.options.View.State().Own.Bucket {
+	own := a.options.View.State().Own
+	if own.Bucket == policy.BucketOwned { // Other nodes rely on that, to tell the bucket from an empty one.
+		m.access = policy.BucketOwned
+	}
+	outage := m.access == policy.BucketOwned && c.Now().Sub(b.failed).Abs() < outageLinger
+	if m.access == own.Bucket && outage == own.Outage {
 		return
 	}
-	c.Guard(func() { a.options.View.Hear(func(heard *policy.Heard) { heard.Bucket = m.access }) })
-	if b.err != nil {
+	c.Guard(func() {
+		a.options.View.Hear(func(heard *policy.Heard) { heard.Bucket, heard.Outage = m.access, outage })
+	})
+	if m.access == policy.BucketFailing {
 		c.Log().Warn().Err(b.err).Msg("nodes that reach the bucket lead the partitions of this node")
 	}
 }

@@ -149,3 +149,39 @@ func TestADamagedChunkIsAProblemUntilAVerifiedBackupHasReplacedIt(t *testing.T) 
 		c.isHealthy(1, 2, 3)
 	})
 }
+
+func TestAnOutageOfTheBucketLeavesLeadersSpreadAndNoTopicUncovered(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 3, allTopics)
+		c.create("orders", 6)
+		c.backup()
+		time.Sleep(20 * time.Second)
+		staySpread := func(seconds int) {
+			t.Helper()
+			for range seconds {
+				time.Sleep(time.Second)
+				for _, node := range c.statusAt(1).Nodes {
+					if node.Leaders == 0 {
+						t.Fatalf("node %d leads nothing:\n%s", node.ID, c.problemsAt(1))
+					}
+				}
+			}
+		}
+		c.must(os.Rename(c.bucket, c.bucket+"-away"))
+		c.Restart(3)
+		c.Restart(2)
+		c.allSay(50*time.Second, "node 1 cannot use the bucket", "node 2 cannot use the bucket")
+		staySpread(1)
+		for node := range int32(3) {
+			if got := c.statusAt(node + 1).Backup; got.UncoveredCount > 0 || got.CoverageUnknown != (node > 0) {
+				t.Errorf("node %d says %+v", node+1, got)
+			}
+		}
+		c.must(os.Rename(c.bucket+"-away", c.bucket))
+		staySpread(70)
+		c.isHealthy(1, 2, 3)
+		if got := c.statusAt(2).Backup; got.Name == "" || got.UncoveredCount > 0 || got.CoverageUnknown {
+			t.Errorf("after the outage node 2 says %+v", got)
+		}
+	})
+}

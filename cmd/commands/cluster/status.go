@@ -89,6 +89,9 @@ func printBackup(out *show.Printer, b *admin.BackupStatus) {
 	switch {
 	case b == nil:
 		return
+	case b.CoverageUnknown:
+		printLine(out, "the last backup and its topics are unknown until this node can read the bucket")
+		return
 	case b.Name == "":
 		printLine(out, "no backup is known yet")
 	default:

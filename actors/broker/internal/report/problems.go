@@ -165,7 +165,7 @@ func (r *Reporter) certificateProblems() (invalid, refused []string) {
 func (r *Reporter) backupHealth(i *image.Image) *backup.Health {
 	health := r.Backup.Load()
 	if health == nil && r.needsBucket(i) {
-		health = &backup.Health{Problems: []string{backup.NoBucket(r.Node).Error()}}
+		health = &backup.Health{Problems: []string{backup.NoBucket(r.Node).Error()}, Unknown: true}
 	}
 	return health
 }
@@ -175,11 +175,14 @@ func (r *Reporter) backupStatus(i *image.Image) *admin.BackupStatus {
 	if health == nil {
 		return nil
 	}
-	uncovered, tieredOnly := jobs.Uncovered(i, health.Newest)
+	uncovered, tieredOnly := []string{}, []string{}
+	if !health.Unknown {
+		uncovered, tieredOnly = jobs.Uncovered(i, health.Newest)
+	}
 	status := &admin.BackupStatus{
 		Uncovered: uncovered[:min(len(uncovered), admin.MaxUncovered)], UncoveredCount: len(uncovered),
 		TieredOnly: tieredOnly[:min(len(tieredOnly), admin.MaxUncovered)], TieredOnlyCount: len(tieredOnly),
-		Restoring: jobs.Pending(i), Damaged: health.Damaged,
+		Restoring: jobs.Pending(i), Damaged: health.Damaged, CoverageUnknown: health.Unknown,
 	}
 	if v := health.Verification; v != nil {
 		status.Verified, status.VerifiedBackup = v.Time, v.Backup
