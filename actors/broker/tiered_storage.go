@@ -87,7 +87,10 @@ func (r *remote) prepareJobs(env *request.Env, peers *link.Peers) {
 		FirstUser: r.options.Config.Access.First,
 		Retention: func() manifest.Retention {
 			settings := r.settings()
-			return manifest.Retention{KeepLast: int(settings.BackupKeepLast), Age: settings.BackupRetention}
+			return manifest.Retention{
+				KeepLast: int(settings.BackupKeepLast), Age: settings.BackupRetention,
+				Weeks: int(settings.BackupKeepWeekly), Months: int(settings.BackupKeepMonthly),
+			}
 		},
 	}
 	if peers != nil {

@@ -56,3 +56,23 @@ func TestTheLastBackupOfADeletedTopicStaysForTheRetentionAndNoLonger(t *testing.
 		}
 	})
 }
+
+func TestAWeeklyBackupIsRetainedByItsSetting(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1, allTopics, func(s *config.Config) {
+			s.Remote.BackupKeepLast, s.Remote.BackupRetention, s.Remote.BackupKeepWeekly = 1, time.Second, 2
+		})
+		c.backup()
+		last := c.backup()
+		c.client.Close()
+		c.Kill()
+		time.Sleep(7 * 24 * time.Hour)
+		c.Restart()
+		c.ctx = t.Context()
+		c.backup()
+		c.backup()
+		if got := c.listed().Backups; len(got) != 2 || got[1].Name != last.Name {
+			t.Errorf("got %+v, want the newest backup and %s", got, last.Name)
+		}
+	})
+}

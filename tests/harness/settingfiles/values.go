@@ -82,10 +82,12 @@ var inheritable = map[string]Inheritable{
 	"remote.backup_interval": ordered("2m", "unlimited"),
 	"remote.backup_topics":   ordered("compacted", "none"),
 
-	"remote.backup_retention": ordered("30d", "2d"),
-	"remote.backup_keep_last": ordered("24", "6"),
-	"remote.verify_interval":  ordered("6h", "unlimited"),
-	"remote.verify_bytes":     ordered("128GiB", "1GiB"),
+	"remote.backup_retention":    ordered("30d", "2d"),
+	"remote.backup_keep_last":    ordered("24", "6"),
+	"remote.backup_keep_weekly":  ordered("8", "4"),
+	"remote.backup_keep_monthly": ordered("12", "3"),
+	"remote.verify_interval":     ordered("6h", "unlimited"),
+	"remote.verify_bytes":        ordered("128GiB", "1GiB"),
 
 	"registry.compatibility":     unordered("FULL", "NONE"),
 	"reconciler.automatic_moves": ordered("off", "on"),

@@ -112,9 +112,16 @@ var expiring = map[string]string{
 	"remote.backup_retention":    "Daily backups, and the last backups of deleted topics,",
 }
 
+// keptBackups says which backups a setting counts.
+var keptBackups = map[string]string{
+	"remote.backup_keep_last":    "backups",
+	"remote.backup_keep_weekly":  "weekly backups",
+	"remote.backup_keep_monthly": "monthly backups",
+}
+
 func expiryWarnings(plan policy.Plan) []string {
-	if plan.After.Key == "remote.backup_keep_last" {
-		return keptBackupsWarnings(plan)
+	if kind, counts := keptBackups[plan.After.Key]; counts {
+		return keptBackupsWarnings(plan, kind)
 	}
 	subject, expires := expiring[plan.After.Key]
 	before, _ := config.ParseDuration(plan.Before.Value) // Those settings have valid durations.
@@ -126,14 +133,14 @@ func expiryWarnings(plan policy.Plan) []string {
 		subject, plan.After.Value, plan.Before.Value)}
 }
 
-func keptBackupsWarnings(plan policy.Plan) []string {
+func keptBackupsWarnings(plan policy.Plan, kind string) []string {
 	before, _ := strconv.Atoi(plan.Before.Value) // The setting has valid numbers.
 	after, _ := strconv.Atoi(plan.After.Value)
 	if after >= before {
 		return nil
 	}
-	return []string{fmt.Sprintf("Only the newest %d backups then stay instead of %d, besides those that "+
-		"remote.backup_retention keeps.", after, before)}
+	return []string{fmt.Sprintf("Only the newest %d %s then stay instead of %d, besides those that "+
+		"remote.backup_retention keeps.", after, kind, before)}
 }
 
 // isLower compares two limits, of which a negative one is unlimited.

@@ -162,7 +162,7 @@ func (n *Node) RecheckRemoval(ctx context.Context) {
 }
 
 // coveredOffsets returns the result of tieredOffsets for each retained backup. The backups of earlier
-// clusters are never pruned, so they count only for remote.backup_retention.
+// clusters are never pruned, so they count only as long as retention could keep them.
 func (n *Node) coveredOffsets(ctx context.Context) (backups []map[manifest.TopicID][]Range, err error) {
 	ownership, err := n.Store.prefix.ReadOwnership(ctx)
 	if err != nil {
@@ -173,12 +173,12 @@ func (n *Node) coveredOffsets(ctx context.Context) (backups []map[manifest.Topic
 		return nil, err
 	}
 	for _, one := range all {
-		if age := n.Retention().Age; one.name.Owner != ownership.Owner && age >= 0 {
+		if retention := n.Retention(); one.name.Owner != ownership.Owner && retention.Age >= 0 {
 			when, err := n.Store.timeOf(ctx, one)
 			if err != nil {
 				return nil, err
 			}
-			if n.Env.Now().Sub(when) >= age {
+			if !retention.MayKeep(n.Env.Now().Sub(when)) {
 				continue
 			}
 		}
