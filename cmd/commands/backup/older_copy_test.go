@@ -77,6 +77,8 @@ func TestABackupKeepsItsChunksWhenTheClusterGoesBack(t *testing.T) {
 		c.write("orders", 0, 10, 20)
 		written := c.backup()
 		c = c.goBack(onCopy)
+		c.fails(&Backup{Action: "verify"}, "has other records than the chunk")
+		says(t, notes(result[jobs.Report](c, &Backup{Action: "verify", Backup: written.Name})), "do not continue it")
 		says(t, notes(c.restoreTopic(Restore{As: "copy", Backup: written.Name}, "orders")), "do not continue it")
 		c.reads("copy", 0, 0, 20)
 		c.Kill()

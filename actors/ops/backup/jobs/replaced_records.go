@@ -3,6 +3,8 @@ package jobs
 import (
 	"context"
 	"errors"
+	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -45,21 +47,12 @@ func (r *restore) isReplaced(ctx context.Context, v *inventory) (bool, error) {
 		_, isReplaced, _ := splitRestored(created.Configs[kafkaconfig.RemoteRestored])
 		return isReplaced, nil // An interrupted restore has decided it.
 	}
-	if r.opts.Backup == "" && r.opts.Until.IsZero() || r.report.State == Verified {
+	if r.opts.Backup == "" && r.opts.Until.IsZero() {
 		return false, nil
 	}
-	for _, saved := range slices.Backward(v.was.Records.AllChunks()) {
-		for _, later := range slices.Backward(v.found.Segments) {
-			if !v.isAfterBackup(later) || int64(later.Base) >= saved.End || int64(later.End) <= saved.Base {
-				continue
-			}
-			segment := chunks.SegmentSource(r.ownership.Root, v.origin(), later)
-			chunk := chunks.ChunkSource(r.ownership.Root, v.origin(), saved)
-			differs, err := segment.Contradicts(ctx, r.Store.prefix.Bucket(), &chunk)
-			// An unusable object is reported if the restore needs it.
-			if !errors.Is(err, chunks.ErrNothingInCommon) && !errors.Is(err, chunks.ErrUnusable) {
-				return differs, err
-			}
+	for chunk, segment := range v.replacedChunks(r.ownership.Root) {
+		if differs, err := segment.Contradicts(ctx, r.Store.prefix.Bucket(), chunk); !isIncomparable(err) {
+			return differs, err
 		}
 	}
 	return false, nil
@@ -100,4 +93,60 @@ func limitAdoption(topics []*Topic) {
 func isNewerThan(segment partitionlog.RemoteSegment, uploads *manifest.Uploads) bool {
 	return uploads != nil && segment.MaxTimestamp > uploads.MaxTimestamp &&
 		len(without([]Range{{Start: int64(segment.Base), End: int64(segment.End)}}, uploads.Ranges)) == 0
+}
+
+// compareChunks finds the chunks of a backup that are damaged or differ from a later segment, which a restore
+// takes in their place.
+func (v *verifier) compareChunks(ctx context.Context) error {
+	if !v.compares {
+		return nil
+	}
+	return eachOf(ctx, len(v.inventories), maxParallelReads, func(ctx context.Context, i int) error {
+		partition := v.inventories[i]
+		for chunk, segment := range partition.replacedChunks(v.ownership.Root) {
+			switch differs, err := segment.Contradicts(ctx, v.Store.prefix.Bucket(), chunk); {
+			case differs:
+				partition.addProblem(chunk.Range, fmt.Sprintf("%s has other records than the chunk %s, which it "+
+					"replaces; a restore with --backup %s takes the chunk", segment.Name, chunk.Name, v.report.Backup.Name))
+				return nil
+			case errors.Is(err, chunks.ErrUnusable) && strings.HasPrefix(err.Error(), chunk.Name):
+				if !partition.accountsFor(chunk.Name) {
+					partition.markLost(chunk, err.Error())
+				}
+			case !isIncomparable(err) && err != nil:
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// accountsFor reports whether a chunk is read with the other sources, or is known to be lost.
+func (v *inventory) accountsFor(chunk string) bool {
+	return slices.ContainsFunc(v.sources, func(s chunks.Source) bool { return s.Name == chunk }) ||
+		slices.ContainsFunc(v.lostChunks, func(f fault) bool { return f.Object == chunk })
+}
+
+// replacedChunks yields each chunk with each segment from after the backup that has some of its offsets, from
+// new to old.
+func (v *inventory) replacedChunks(root string) iter.Seq2[*chunks.Source, *chunks.Source] {
+	return func(yield func(chunk, segment *chunks.Source) bool) {
+		for _, saved := range slices.Backward(v.was.Records.AllChunks()) {
+			for _, later := range slices.Backward(v.found.Segments) {
+				if !v.isAfterBackup(later) || int64(later.Base) >= saved.End || int64(later.End) <= saved.Base {
+					continue
+				}
+				chunk := chunks.ChunkSource(root, v.origin(), saved)
+				if !yield(&chunk, new(chunks.SegmentSource(root, v.origin(), later))) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// isIncomparable reports whether an error of Contradicts leaves the question open. An unusable object is
+// reported if the restore needs it.
+func isIncomparable(err error) bool {
+	return errors.Is(err, chunks.ErrNothingInCommon) || errors.Is(err, chunks.ErrUnusable)
 }

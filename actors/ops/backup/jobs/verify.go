@@ -26,6 +26,7 @@ type verifier struct {
 	*restore           // the current rehearsal
 	before   *findings // when the verification began
 	budget   int64     // the bytes that may still be read
+	compares bool      // chunks are compared with their segments, which no budget would bound
 	cursor   string    // the last object that the budget has paid for
 
 	outcomes map[string]outcome // by the names of sources
@@ -60,7 +61,7 @@ func (n *Node) Verify(ctx context.Context, backup string, budget int64, progress
 		return nil, err
 	}
 	v := &verifier{restore: r, before: before, budget: budget, cursor: before.Cursor}
-	v.outcomes = map[string]outcome{}
+	v.outcomes, v.compares = map[string]outcome{}, budget == AllBytes
 	err = v.rehearse(ctx)
 	lost := lostChunks(v.inventories)
 	if err == nil && backup == "" && len(v.report.Problems) > 0 {
@@ -108,7 +109,8 @@ func (v *verifier) rehearse(ctx context.Context) (err error) {
 		return err
 	}
 	takeInventory := func(ctx context.Context) error { return v.takeInventory(ctx, v.inventories) }
-	if err := inOrder(ctx, v.skipExpired, takeInventory, v.addSchemas, v.checkSources); err != nil {
+	if err := inOrder(ctx, v.skipExpired, takeInventory, v.compareChunks, v.addSchemas,
+		v.checkSources); err != nil {
 		return err
 	}
 	v.summarize(nil)
