@@ -107,7 +107,7 @@ func (s *saver) collectMetadata(ctx context.Context, i *image.Image, before *man
 	return m, c, ctx.Err()
 }
 
-// addTopics adds the topics of users without their partitions, and returns them. A partially restored topic
+// addTopics adds the saved topics without their partitions, and returns them. A partially restored topic
 // counts as deleted. The folders were listed before the image was read.
 func (s *saver) addTopics(m *manifest.Manifest, i *image.Image, folders []archive.TopicFolder,
 ) []*image.Topic {
@@ -122,7 +122,7 @@ func (s *saver) addTopics(m *manifest.Manifest, i *image.Image, folders []archiv
 	if schemas := s.Env.Image().Topic(image.SchemasTopic); schemas != nil && i.Topic(schemas.Name) == nil {
 		topics = append(topics, schemas) // It was created during the cut, which may have records that need it.
 	}
-	topics = slices.DeleteFunc(topics, func(t *image.Topic) bool { return t.Internal() || isPending(t) })
+	topics = slices.DeleteFunc(topics, func(t *image.Topic) bool { return !s.isSaved(i, t) || isPending(t) })
 	for _, topic := range topics {
 		kept := s.topicOf(i, topic)
 		kept.FormerlyTiered = !kept.Tiered && hasFolder[topic.ID]

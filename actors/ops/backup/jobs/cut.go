@@ -82,7 +82,7 @@ func (n *Node) cutTopics(i *image.Image) (topics []*image.Topic) {
 		if n.standby != nil {
 			isWanted = isWanted && topic.Name != image.ImportTopic && n.standby.Selects(topic.Name)
 		} else {
-			isWanted = isWanted && (kafkaconfig.IsTiered(topic.Configs) || n.covers(i, topic))
+			isWanted = n.isSaved(i, topic) && (kafkaconfig.IsTiered(topic.Configs) || n.covers(i, topic))
 		}
 		if isWanted && !isPending(topic) && topic.Name != image.SchemasTopic || topic.Name == image.OffsetsTopic {
 			topics = append(topics, topic)

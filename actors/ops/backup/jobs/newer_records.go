@@ -96,7 +96,7 @@ func (r *restore) decideTopic(topic *Topic, newer newerRecords, takesAll bool) e
 		topic.atCut = atCut
 	}
 	topic.NewerRecords, topic.NewerRestored = newer.count, !topic.atCut
-	if !topic.atCut {
+	if !topic.atCut || r.takesOver && !topic.adopts() { // The segments of the audit log are copied.
 		return nil
 	}
 	object := topic.configs[kafkaconfig.RemoteRestored]

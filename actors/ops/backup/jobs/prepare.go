@@ -41,6 +41,7 @@ func (r *restore) plan(ctx context.Context) error {
 	if err := r.planTopics(ctx, p); err != nil {
 		return err
 	}
+	r.setAuditLogAside()
 	r.planFirstUser(ctx, i)
 	r.noteSettings(i)
 	if err := checkTopics(i, r.report.Topics, p.layers); err != nil {
