@@ -27,3 +27,12 @@ func ValidatedDeletion(request *kmsg.DeleteTopicsRequest, limit int) (names []st
 	})
 	return names
 }
+
+// SizesTag on a partition of a ListOffsets request adds Sizes to its answer, if it has tiered storage.
+const SizesTag JSONTag = tag + 16
+
+// Sizes are the bytes of a partition with tiered storage.
+type Sizes struct {
+	Remote int64 `json:"remote"` // in the bucket
+	Total  int64 `json:"total"`  // on the leader's disk or in the bucket; a segment that both have counts once
+}

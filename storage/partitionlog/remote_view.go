@@ -33,6 +33,15 @@ func (v *View) Remote() Remote {
 	}
 }
 
+// TotalSize returns the bytes on the local disk, and those of the segments that only the bucket has whole.
+func (v *View) TotalSize() int64 {
+	size := v.Size()
+	for _, segment := range v.coldSegments() {
+		size += segment.Bytes
+	}
+	return size
+}
+
 // LocalStart returns the first offset that is on the local disk.
 func (v *View) LocalStart() protocol.Offset { return v.start }
 

@@ -49,7 +49,7 @@ func (d *Delete) Plan(s *ops.Session) (*ops.Plan, error) {
 	if len(found) == 0 {
 		return nil, refused
 	}
-	now, err := takeSample(s, admin, found)
+	_, now, err := takeSamples(s, client, found, false)
 	if err != nil {
 		return nil, err
 	}
@@ -101,6 +101,9 @@ func (d *deletion) facts() []string {
 	if d.Records != nil && d.Bytes != nil {
 		content = fmt.Sprintf("Its records, at most %s with %s on disk per replica,", show.Count(*d.Records),
 			show.Bytes(*d.Bytes))
+	}
+	if d.Records != nil && d.Bytes != nil && d.RemoteBytes != nil {
+		content += " and " + show.Bytes(*d.RemoteBytes) + " in the bucket,"
 	}
 	facts := []string{content + " will be gone. Nothing brings them back."}
 	for _, one := range d.Groups {
@@ -162,7 +165,7 @@ func deleteTopics(s *ops.Session, client *kgo.Client, topics []deletion) error {
 func printDeletions(s *ops.Session, topics []deletion) error {
 	table := s.Table("TOPIC", "PARTITIONS", "RECORDS", sizeTitle(s.Printer), "READ BY")
 	for _, one := range topics {
-		table.Row(one.Name, one.Partitions, recordsCell(s.Printer, one.Records), bytesCell(one.Bytes),
+		table.Row(one.Name, one.Partitions, recordsCell(s.Printer, one.Records), bytesCell(one.TotalBytes),
 			show.Marked(one.readBy, s.Odd))
 	}
 	return table.End()

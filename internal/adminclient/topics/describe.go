@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
@@ -32,15 +34,16 @@ type Description struct {
 
 // Result describes the topics. Unless the session is for JSON, notes say why values are unknown.
 func (c *Show) Result(s *ops.Session) ([]Description, error) {
-	client, err := s.Admin()
+	kafka, err := s.Client()
 	if err != nil {
 		return nil, err
 	}
+	client := kadm.NewClient(kafka)
 	found, err := matchTopics(s.Context, client, c.Topics, false)
 	if err != nil {
 		return nil, err
 	}
-	before, now, err := takeSamples(s, client, found, c.Rate)
+	before, now, err := takeSamples(s, kafka, found, c.Rate)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +164,7 @@ func (t *Description) printPartitions(s *ops.Session) error {
 		}
 		row := []any{
 			p.Partition, leader, show.IDs(p.Replicas, ", "), inSync, countCell(p.Start), countCell(p.End),
-			recordsCell(s.Printer, p.Records()), bytesCell(p.Bytes),
+			recordsCell(s.Printer, p.Records()), bytesCell(p.TotalBytes),
 		}
 		if p.Tiers != nil {
 			row = append(row, countCell(p.Tiers.LocalStart), countCell(p.Tiers.UploadedEnd))
@@ -189,7 +192,9 @@ func (t *Description) headline(p *show.Printer) string {
 	if t.Replicas > 1 && t.DiskBytes != nil {
 		line += fmt.Sprintf(" (%s with all replicas)", show.Bytes(*t.DiskBytes))
 	}
-	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
+	if t.RemoteBytes != nil {
+		line += ", " + show.Bytes(*t.RemoteBytes) + " in the bucket"
+	} else if len(t.Details) > 0 && t.Details[0].Tiers != nil {
 		line += p.Wording("", " besides tiered storage")
 	}
 	if t.Rate != nil && t.Rate.Records != nil {

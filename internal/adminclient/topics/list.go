@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
 )
@@ -20,15 +22,16 @@ type List struct {
 
 // Result returns the topics. Unless the session is for JSON, notes say why values are unknown.
 func (l *List) Result(s *ops.Session) ([]Summary, error) {
-	client, err := s.Admin()
+	kafka, err := s.Client()
 	if err != nil {
 		return nil, err
 	}
+	client := kadm.NewClient(kafka)
 	found, err := matchTopics(s.Context, client, l.Topics, l.Internal)
 	if err != nil {
 		return nil, err
 	}
-	before, now, err := takeSamples(s, client, found, l.Rate)
+	before, now, err := takeSamples(s, kafka, found, l.Rate)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +71,7 @@ func (l *List) sort(topics []Summary) {
 	slices.SortStableFunc(topics, func(a, b Summary) int {
 		switch l.By {
 		case "size":
-			return compareUnknownLast(a.Bytes, b.Bytes)
+			return compareUnknownLast(a.TotalBytes, b.TotalBytes)
 		case "records":
 			return compareUnknownLast(a.Records, b.Records)
 		}
@@ -88,7 +91,7 @@ func (l *List) print(s *ops.Session, topics []Summary) error {
 	table := s.Table(titles...)
 	for _, one := range topics {
 		row := []any{
-			one.Name, one.Partitions, one.Replicas, recordsCell(s.Printer, one.Records), bytesCell(one.Bytes),
+			one.Name, one.Partitions, one.Replicas, recordsCell(s.Printer, one.Records), bytesCell(one.TotalBytes),
 		}
 		if l.Rate {
 			row = append(row, rateCell(one.Rate.Records, show.Count), rateCell(one.Rate.Bytes, show.Bytes))

@@ -7,9 +7,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/internal/backoff"
 )
 
@@ -25,9 +27,10 @@ type sample struct {
 	at           time.Time
 	starts, ends kadm.ListedOffsets
 	sizes        kadm.DescribedAllLogDirs // by node
-	hidden       error                    // why there are no sizes
-	shardErrors  []kadm.ShardError        // of nodes that have not answered
-	restoring    map[string]bool          // topics that are closed until their restore is complete
+	tiered       map[partitionID]*admintag.Sizes
+	hidden       error             // why there are no sizes
+	shardErrors  []kadm.ShardError // of nodes that have not answered
+	restoring    map[string]bool   // topics that are closed until their restore is complete
 }
 
 // takeSample requests offsets and log sizes. A leaderless partition has neither, which is not an error.
@@ -130,17 +133,20 @@ func sum(numbers []*int64) *int64 {
 	return &total
 }
 
-// takeSamples takes two samples if rates is set. Otherwise it takes one, and before is nil.
-func takeSamples(s *ops.Session, client *kadm.Client, topics []kadm.TopicDetail, rates bool,
+// takeSamples takes two samples if rates is set. Otherwise it takes one, and before is nil. The last
+// one has the sizes in the bucket.
+func takeSamples(s *ops.Session, client *kgo.Client, topics []kadm.TopicDetail, rates bool,
 ) (before, after *sample, err error) {
 	if rates {
-		if before, err = takeSample(s, client, topics); err != nil {
+		if before, err = takeSample(s, kadm.NewClient(client), topics); err != nil {
 			return nil, nil, err
 		}
 		if err := backoff.Sleep(s.Context, rateInterval); err != nil {
 			return nil, nil, err
 		}
 	}
-	after, err = takeSample(s, client, topics)
+	if after, err = takeSample(s, kadm.NewClient(client), topics); err == nil {
+		after.measureTiers(s.Context, client)
+	}
 	return before, after, err
 }

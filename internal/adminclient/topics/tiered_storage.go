@@ -7,6 +7,10 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/admintag"
 )
 
 // tiers says where the records of a partition with tiered storage are. What is unknown is nil.
@@ -57,4 +61,62 @@ func uploadedEnd(listed kadm.ListedOffsets, topic string, p *Partition) *int64 {
 		return nil
 	}
 	return new(max(last.Offset+1, *p.Start))
+}
+
+// partitionID names a partition.
+type partitionID struct {
+	topic string
+	index int32
+}
+
+// measureTiers asks the leaders that have answered for the sizes of their tiered partitions. Kafka and
+// earlier releases ignore the question. A partition whose request fails gets nil, which means unknown.
+func (l *sample) measureTiers(ctx context.Context, client *kgo.Client) {
+	const earliest = -2
+	request := kmsg.NewPtrListOffsetsRequest()
+	l.tiered = map[partitionID]*admintag.Sizes{}
+	for name, partitions := range l.starts {
+		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
+		for index, start := range partitions {
+			if start.Err == nil {
+				p := kmsg.NewListOffsetsRequestTopicPartition()
+				p.Partition, p.Timestamp, l.tiered[partitionID{name, index}] = index, earliest, nil
+				admintag.SizesTag.Set(&p.UnknownTags, nil)
+				topic.Partitions = append(topic.Partitions, p)
+			}
+		}
+		request.Topics = append(request.Topics, topic)
+	}
+	if len(l.tiered) == 0 || l.hidden != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, logDirsTimeout)
+	defer cancel()
+	for _, shard := range client.RequestSharded(ctx, request) {
+		if response, is := shard.Resp.(*kmsg.ListOffsetsResponse); is && shard.Err == nil {
+			l.noteTiers(response)
+		}
+	}
+}
+
+func (l *sample) noteTiers(response *kmsg.ListOffsetsResponse) {
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			id, sizes := partitionID{topic.Topic, p.Partition}, new(admintag.Sizes)
+			if admintag.SizesTag.Read(&p.UnknownTags, sizes) {
+				l.tiered[id] = sizes
+			} else if p.ErrorCode == 0 {
+				delete(l.tiered, id)
+			}
+		}
+	}
+}
+
+// addRemoteSizes completes the sizes of a partition, whose local one is set.
+func (l *sample) addRemoteSizes(topic string, p *Partition) {
+	if sizes, isTiered := l.tiered[partitionID{topic, p.Partition}]; !isTiered {
+		p.TotalBytes = p.Bytes
+	} else if sizes != nil {
+		p.TotalBytes, p.RemoteBytes = &sizes.Total, &sizes.Remote
+	}
 }

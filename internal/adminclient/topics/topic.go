@@ -13,18 +13,20 @@ import (
 
 // Summary holds the figures of a topic. Unknown values are nil, and null in JSON.
 type Summary struct {
-	Name       string `json:"name"`
-	ID         string `json:"id"`
-	Internal   bool   `json:"internal"`
-	Partitions int    `json:"partitions"`
-	Replicas   int    `json:"copies"`
-	Records    *int64 `json:"records"`    // an upper bound: the offsets between start and end
-	Bytes      *int64 `json:"bytes"`      // of one replica, without tiered storage
-	DiskBytes  *int64 `json:"disk_bytes"` // of all replicas, likewise
-	Leaderless int    `json:"partitions_without_leader"`
-	Behind     int    `json:"partitions_behind"`   // whose ISR is smaller than their replica set
-	Restoring  bool   `json:"restoring,omitempty"` // it is closed to clients until its restore is complete
-	Rate       *rate  `json:"rate,omitempty"`
+	Name        string `json:"name"`
+	ID          string `json:"id"`
+	Internal    bool   `json:"internal"`
+	Partitions  int    `json:"partitions"`
+	Replicas    int    `json:"copies"`
+	Records     *int64 `json:"records"`                // an upper bound: the offsets between start and end
+	Bytes       *int64 `json:"bytes"`                  // of one replica, without tiered storage
+	DiskBytes   *int64 `json:"disk_bytes"`             // of all replicas, likewise
+	TotalBytes  *int64 `json:"total_bytes"`            // Bytes, and what only the bucket has
+	RemoteBytes *int64 `json:"remote_bytes,omitempty"` // in the bucket; nil without tiered storage
+	Leaderless  int    `json:"partitions_without_leader"`
+	Behind      int    `json:"partitions_behind"`   // whose ISR is smaller than their replica set
+	Restoring   bool   `json:"restoring,omitempty"` // it is closed to clients until its restore is complete
+	Rate        *rate  `json:"rate,omitempty"`
 
 	Configs map[string]string `json:"configs,omitempty"` // that are set for the topic
 
@@ -44,6 +46,9 @@ type Partition struct {
 	Bytes     *int64  `json:"bytes"`
 	Tiers     *tiers  `json:"tiers,omitempty"` // nil without tiered storage
 
+	TotalBytes  *int64 `json:"total_bytes"` // see Summary
+	RemoteBytes *int64 `json:"remote_bytes,omitempty"`
+
 	LastStable *int64 `json:"last_stable_offset"` // where read_committed consumers stop
 }
 
@@ -61,13 +66,15 @@ func describe(one *kadm.TopicDetail, before, now *sample) Summary {
 		Name: one.Topic, ID: base64.RawURLEncoding.EncodeToString(one.ID[:]), Internal: one.IsInternal,
 		Partitions: len(one.Partitions), Restoring: now.restoring[one.Topic],
 	}
-	var records, bytes, disks []*int64
+	var records, bytes, disks, totals, remotes []*int64
 	for _, detail := range one.Partitions.Sorted() {
 		p := Partition{
 			Partition: detail.Partition, Leader: detail.Leader, Replicas: detail.Replicas, InSync: detail.ISR,
 			Start: offset(now.starts, one.Topic, detail.Partition), End: offset(now.ends, one.Topic, detail.Partition),
 			Bytes: now.size(detail.Leader, one.Topic, detail.Partition),
 		}
+		now.addRemoteSizes(one.Topic, &p)
+		totals, remotes = append(totals, p.TotalBytes), append(remotes, p.RemoteBytes)
 		t.Replicas = max(t.Replicas, len(p.Replicas))
 		if p.Leader < 0 {
 			t.Leaderless++
@@ -81,6 +88,7 @@ func describe(one *kadm.TopicDetail, before, now *sample) Summary {
 		t.details = append(t.details, p)
 	}
 	t.Records, t.Bytes, t.DiskBytes = sum(records), sum(bytes), sum(disks)
+	t.TotalBytes, t.RemoteBytes = sum(totals), sum(remotes)
 	if before != nil {
 		t.Rate = rateOf(one, before, now)
 	}
@@ -125,8 +133,8 @@ func (t *Summary) stateCell(p *show.Printer) show.Cell {
 // unknown stands in a table where the cluster does not tell.
 const unknown = "-"
 
-// sizeTitle is the title of a column of Summary.Bytes or Partition.Bytes.
-func sizeTitle(p *show.Printer) string { return p.Wording("SIZE", "LOCAL SIZE/REPLICA") }
+// sizeTitle is the title of a column of Summary.TotalBytes or Partition.TotalBytes.
+func sizeTitle(p *show.Printer) string { return p.Wording("SIZE", "SIZE/REPLICA") }
 
 // recordsCell writes a number of offsets as an upper bound on the records.
 func recordsCell(p *show.Printer, offsets *int64) show.Cell {

@@ -34,6 +34,7 @@ import (
 // the disk; all others are served from memory. If a lookup needs records from tiered storage, the request
 // waits for the remote fetch and repeats the lookup. As in Kafka, -5 and -6 find nothing in a topic without
 // tiered storage. With admintag.CopyTag, the latest offset comes with a partition.CopyDescription.
+// With admintag.SizesTag, the earliest one comes with the sizes of a tiered partition.
 
 // The timestamps with a special meaning.
 const (
@@ -228,6 +229,10 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 	case timeEarliest, timeEarliestLocal, timeLatestTiered, timeEarliestPending:
 		if at := specialOffset(s.View, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {
 			found.Offset, found.LeaderEpoch = int64(at), int32(s.View.EpochAt(at))
+		}
+		if replica.Config().Tiered && admintag.SizesTag.IsIn(&p.UnknownTags) {
+			sizes := admintag.Sizes{Remote: s.View.Remote().Bytes, Total: s.View.TotalSize()}
+			admintag.SizesTag.Set(&found.UnknownTags, sizes)
 		}
 	default:
 		return o.search(replica, s, p.Timestamp, found)
