@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -62,6 +63,7 @@ func (a *Actor) onAppend(c *kit.Context, m Append) {
 		records[i] = batch.Record{Timestamp: now, Key: one.Key, Value: one.Value}
 	}
 	one := &pendingAppend{Append: m, batch: batch.Build(batch.Options{}, records...)}
+	mirror, isMirrored := image.MirrorOfSchemas(a.image)
 	switch problem, limit := a.findProblem(), a.maxMessageBytes(); {
 	case problem.exists():
 		m.Refuse(problem)
@@ -69,6 +71,10 @@ func (a *Actor) onAppend(c *kit.Context, m Append) {
 		m.Refuse(topicProblem("is a read-only mirror; register schemas at the source, or run mirror promote"))
 	case a.topic != nil && a.topic.Copy.Is(image.Sealed):
 		m.Refuse(topicProblem("is read-only, since a standby cluster takes it over; register schemas there"))
+	case isMirrored && (a.topic == nil || !a.topic.Copy.Is(image.Promoted)): // The source may give out any id.
+		m.Refuse(topicProblem("belongs to the mirror %s; register schemas at its source, or keep the registries "+
+			"apart: chronik-server mirror add %[1]s --from %s --except '%s'", mirror.Name,
+			strings.Join(mirror.Seeds, ","), strings.Join(append(mirror.Except, Topic), ",")))
 	case len(a.appends) >= maxAppends:
 		m.Refuse(ErrBusy)
 	case int64(len(one.batch)) > limit:
@@ -124,7 +130,8 @@ func (a *Actor) createTopic(c *kit.Context, one *pendingAppend) {
 	a.submit(c, a.topicRequest(), func(c *kit.Context, r response) {
 		err := fmt.Errorf("create the topic %s: %w", Topic, r.err)
 		switch protocol.CodeOf(r.err) {
-		case protocol.InvalidReplicationFactor, protocol.InvalidConfig, protocol.InvalidTopicException:
+		case protocol.InvalidReplicationFactor, protocol.InvalidConfig, protocol.InvalidTopicException,
+			protocol.PolicyViolation:
 			one.fail(err)
 		default:
 			one.inFlight = false

@@ -135,13 +135,22 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 	coordinator.Tell(m)
 }
 
-// onImageChanged tells the groups about deleted topics, and reconciles the coordinators with the partitions
-// of __consumer_offsets.
+// onImageChanged tells the groups about deleted and sealed topics, and reconciles the coordinators with the
+// partitions of __consumer_offsets.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	var gone groupactor.Forget
+	var sealed groupactor.EndSessions
 	for _, event := range m.Events {
 		if deleted, is := event.(image.TopicDeleted); is {
 			gone.Topics, gone.IDs = append(gone.Topics, deleted.Topic.Name), append(gone.IDs, deleted.Topic.ID)
+		}
+		if changed, is := event.(image.TopicConfigured); is && changed.Topic.Copy.Is(image.Sealed) {
+			sealed.Topics = append(sealed.Topics, changed.Topic.Name)
+		}
+	}
+	if len(sealed.Topics) > 0 {
+		for _, coordinator := range a.coordinators.All() {
+			coordinator.Tell(sealed)
 		}
 	}
 	if len(gone.Topics) > 0 {

@@ -12,7 +12,8 @@
 //	blocks    never
 //	receives  groupactor.Ask, metadata.ImageChanged, partition.Woken; coordinatorkit.List, coordinatorkit.Look,
 //	          coordinatorkit.Resubscribe, respawnExpressions
-//	sends     groupactor.Ask, groupactor.Forget (coordinators); coordinatorkit.Answered, coordinatorkit.Listed
+//	sends     groupactor.Ask, groupactor.Forget, groupactor.EndSessions (coordinators);
+//	          coordinatorkit.Answered, coordinatorkit.Listed
 //	          (callers); partition.Wait (partitions); metadata.Subscribe
 //
 // Package coordinatorkit explains how coordinators follow the leadership of partitions.

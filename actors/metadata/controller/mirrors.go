@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -89,6 +90,31 @@ func changeCopy(tail *image.Image, before *image.Copy, next map[string]string, w
 		state.Since = state.Version
 	}
 	next[image.CopyConfig] = state.String()
+	return nil
+}
+
+// checkNotReserved refuses a new topic whose records nobody would read, because a standby has taken over all
+// topics of its kind. That ends with the seals, or when this cluster follows the standby in turn.
+func checkNotReserved(tail *image.Image, r CreateTopic) error {
+	isOfNode := systemtopics.Has(r.Name) && r.Name != image.SchemasTopic
+	if tail.Format() < image.MirrorFormat || isOfNode || r.Configs[image.CopyConfig] != nil {
+		return nil
+	}
+	var mirrors []image.Mirror
+	for topic := range tail.Topics() {
+		seal := topic.Copy
+		if !seal.Is(image.Sealed) || !seal.Reserved.Match(r.Name) {
+			continue
+		}
+		if mirrors == nil {
+			mirrors = image.Mirrors(tail)
+		}
+		isReversed := func(m image.Mirror) bool { return m.Cluster == seal.Cluster && m.Version > seal.Version }
+		if !slices.ContainsFunc(mirrors, func(m image.Mirror) bool { return m.Reverses && isReversed(m) }) {
+			return refuse(protocol.PolicyViolation, "A standby cluster takes over topic %s and all others of its "+
+				"mirror, so create topic %s there.", topic.Name, r.Name)
+		}
+	}
 	return nil
 }
 

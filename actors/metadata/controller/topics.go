@@ -16,6 +16,9 @@ func (p *Planner) createTopic(tail *image.Image, r CreateTopic) (*metadatapb.Com
 	if err := checkNewName(tail, r.Name); err != nil {
 		return nil, err
 	}
+	if err := checkNotReserved(tail, r); err != nil {
+		return nil, err
+	}
 	original, err := takeOriginal(tail, &r)
 	if err != nil {
 		return nil, err

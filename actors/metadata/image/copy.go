@@ -2,6 +2,7 @@ package image
 
 import (
 	"encoding/json"
+	"path"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
@@ -81,11 +82,15 @@ type Copy struct {
 	// ReadOnlyMillis is how long the promotion may keep its source read-only, which it then seals only once the
 	// copy has caught up. With 0 it does not wait for the copy, and the seal lasts until the deadline.
 	ReadOnlyMillis int64 `json:"read_only_ms,omitempty"`
+	// AllowsStaleGroups lets the promotion end although a group with members here lacks the source's offsets.
+	AllowsStaleGroups bool `json:"allows_stale_groups,omitempty"`
 	// Fences lets a topic that was failed over make its former source read-only, once that can be reached.
 	Fences bool `json:"fences,omitempty"`
 	// Redirects says that a sealed topic sends its clients to their bootstrap address, if all topics do. In a
 	// promotion it asks for that at the source.
 	Redirects bool `json:"redirects,omitempty"`
+	// Reserved is set in the seals of a standby that takes over a whole mirror. It would never copy new topics.
+	Reserved *TopicPatterns `json:"reserved,omitempty"`
 
 	// Frozen keeps the logs as they are until they are truncated. A topic that follows is also Paused then.
 	Frozen bool `json:"frozen,omitempty"`
@@ -93,6 +98,21 @@ type Copy struct {
 	Discards bool `json:"discards,omitempty"`
 	// CutAt is the time, in Unix milliseconds, of the cut that a failover has gone back to, or is going to.
 	CutAt int64 `json:"cut_at,omitempty"`
+}
+
+// TopicPatterns stands for the names that match one of Topics and none of Except, with * and ? as wildcards.
+type TopicPatterns struct {
+	Topics []string `json:"topics"`
+	Except []string `json:"except,omitempty"`
+}
+
+// Match reports whether a name is among the patterns, which may be nil.
+func (p *TopicPatterns) Match(name string) bool {
+	matches := func(pattern string) bool {
+		matched, _ := path.Match(pattern, name) // A malformed pattern matches nothing.
+		return matched
+	}
+	return p != nil && slices.ContainsFunc(p.Topics, matches) && !slices.ContainsFunc(p.Except, matches)
 }
 
 // storedCopy is the value of CopyConfig. It gives a drill the phase Following, so that a source of an older

@@ -33,13 +33,13 @@ type Mirror struct {
 
 	Topics  []string `json:"topics,omitempty"`  // names and patterns; none: all topics
 	Except  []string `json:"except,omitempty"`  // the same; promoted topics are added
-	Without []string `json:"without,omitempty"` // "acls", "groups" or "users"
+	Without []string `json:"without,omitempty"` // "acls", "cuts", "groups" or "users"
 
 	Replicas      int16         `json:"replicas,omitempty"` // of new topics; 0: the cluster's default
 	Rate          int64         `json:"rate,omitempty"`     // bytes per second for all nodes; 0: no limit
 	MaxLag        time.Duration `json:"max_lag_ns,omitempty"`
 	KeepRetention bool          `json:"keep_retention,omitempty"`
-	Cuts          bool          `json:"cuts,omitempty"` // The source is asked for consistent cuts.
+	Cuts          bool          `json:"cuts,omitempty"` // It is not added unless the source takes cuts.
 
 	// Reverses says that this cluster was the source of its source, whose ACLs and users therefore replace its
 	// own.
@@ -90,28 +90,41 @@ func MirroredTopics(i *Image, mirror string) (topics []*Topic) {
 	return topics
 }
 
+// MirrorOfSchemas returns a mirror that copies SchemasTopic, or will once its source has that topic.
+func MirrorOfSchemas(i *Image) (Mirror, bool) {
+	for _, mirror := range Mirrors(i) {
+		selected := TopicPatterns{[]string{SchemasTopic}, mirror.Except}
+		if !mirror.Ended && selected.Match(SchemasTopic) {
+			return mirror, true
+		}
+	}
+	return Mirror{}, false
+}
+
+// CopiedOffsetsKind begins the records of MirroredAccess that name a group and a topic at their switch.
+const CopiedOffsetsKind = "offsets"
+
 // MirroredAccess returns the configs of MirroredAccessBroker.
 func MirroredAccess(i *Image) Configs { return i.brokerConfigs[MirroredAccessBroker] }
 
 // ExportedLogins is what a source gives a standby.
 type ExportedLogins struct {
 	Logins
-	// Copied has what the mirrors that have ended had copied, by the id of their source, as the names in
+	// Copied has what the mirrors had copied and no longer copy, by the id of their source, as the names in
 	// MirroredAccess without that of the mirror. A former source learns from it what was deleted since.
 	Copied map[string][]string `json:"copied,omitempty"`
 }
 
 // ExportLogins returns the logins for a standby.
 func ExportLogins(i *Image) ExportedLogins {
-	exported, sources := ExportedLogins{LoginsOf(i), map[string][]string{}}, map[string]string{}
+	exported, mirrors := ExportedLogins{LoginsOf(i), map[string][]string{}}, map[string]Mirror{}
 	for _, mirror := range Mirrors(i) {
-		if mirror.Ended {
-			sources[mirror.Name] = mirror.Cluster
-		}
+		mirrors[mirror.Name] = mirror
 	}
 	for _, name := range slices.Sorted(maps.Keys(MirroredAccess(i))) {
-		if mirror, record, _ := strings.Cut(name, "/"); sources[mirror] != "" {
-			exported.Copied[sources[mirror]] = append(exported.Copied[sources[mirror]], record)
+		owner, record, _ := strings.Cut(name, "/")
+		if mirror := mirrors[owner]; mirror.Ended || strings.HasPrefix(record, CopiedOffsetsKind+"/") {
+			exported.Copied[mirror.Cluster] = append(exported.Copied[mirror.Cluster], record)
 		}
 	}
 	return exported

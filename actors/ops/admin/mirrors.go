@@ -59,6 +59,12 @@ func auditedMirrorChange(change api.Change) AuditText {
 	if change.Consistent {
 		details = append(details, "MODE:consistent")
 	}
+	if change.AsIs {
+		details = append(details, "MODE:as-is")
+	}
+	if change.NoFence {
+		details = append(details, "MODE:no-fence")
+	}
 	return audited("ChangeMirror", append(details, resources("TOPIC:", change.Topics)...)...)
 }
 

@@ -113,6 +113,9 @@ const (
 // Key returns the name under which image.MirroredAccess has the cut of a mirror.
 func Key(mirror string) string { return mirror + "/cut" }
 
+// OverdueKey is Key for a mark that the copies have gone on for long without a newer cut. It begins with Key.
+func OverdueKey(mirror string) string { return Key(mirror) + "/overdue" }
+
 // DrillKey is Key for the offsets of a topic before its drill.
 func DrillKey(mirror, topic string) string { return mirror + "/drill/" + topic }
 

@@ -3,11 +3,13 @@ package mirrors
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/alecthomas/kong"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -26,12 +28,12 @@ type Settings struct {
 	Credentials string   `name:"credentials" placeholder:"NAME" help:"Connect with this table of each node's mirror.credentials_file (default without TLS and login)."`
 
 	Except        []string      `name:"except" placeholder:"TOPIC" help:"Leave out these topics; patterns too. _schemas is copied unless it is left out here."`
-	Without       []string      `name:"without" enum:"acls,groups,users" placeholder:"PART" help:"Leave out acls, groups or users."`
+	Without       []string      `name:"without" enum:"acls,cuts,groups,users" placeholder:"PART" help:"Leave out acls, cuts, groups or users."`
 	Replicas      int16         `name:"replication-factor" short:"r" placeholder:"N" help:"Number of replicas of each partition (default that of this cluster)."`
 	Rate          string        `name:"rate" default:"unlimited" placeholder:"SIZE" help:"Bytes per second for all nodes together (default unlimited)."`
 	MaxLag        time.Duration `name:"max-lag" placeholder:"TIME" help:"Report a problem when the mirror is further behind (default 30s)."`
 	KeepRetention bool          `name:"keep-retention" help:"Keep records that the source deletes; retention.ms and retention.bytes are then set here."`
-	Cuts          bool          `name:"cuts" help:"Ask a Chronik source every 5 s for a cut that failover --consistent can go back to."`
+	Cuts          bool          `name:"cuts" help:"Refuse a source that gives no cuts."`
 	DryRun        bool          `name:"dry-run" help:"Only test the source and show the plan."`
 	Yes           bool          `name:"yes" short:"y" help:"Do not ask."`
 }
@@ -39,8 +41,8 @@ type Settings struct {
 // Add is chronik-server mirror add.
 type Add struct{ Settings }
 
-// Run stores the mirror. It asks only if it takes over topics that are there already.
-func (a *Add) Run(s *session.Session) error { return a.run(s, false) }
+// Run stores the mirror. It asks only if it takes over topics that are there already, or weakens a setting.
+func (a *Add) Run(s *session.Session, parsed *kong.Context) error { return a.run(s, parsed, false) }
 
 // Reverse is chronik-server mirror reverse.
 type Reverse struct{ Settings }
@@ -54,7 +56,7 @@ their own, and is truncated where the two have forked.`
 }
 
 // Run stores the mirror.
-func (r *Reverse) Run(s *session.Session) error { return r.run(s, true) }
+func (r *Reverse) Run(s *session.Session, parsed *kong.Context) error { return r.run(s, parsed, true) }
 
 // adding is one run of add or reverse.
 type adding struct {
@@ -68,7 +70,23 @@ type adding struct {
 	replaced map[string]bool
 }
 
-func (c *Settings) run(s *session.Session, reverses bool) error {
+// resets returns the names for api.Add.Reset: those of the flags that are given with an empty value.
+func resets(parsed *kong.Context, rate int64) (names []string) {
+	settings := map[string]string{
+		"credentials": "credentials", "except": "except", "without": "without", "replication-factor": "replicas",
+		"rate": "rate", "max-lag": "max_lag_ns", "keep-retention": "keep_retention", "cuts": "cuts",
+	}
+	for _, flag := range givenFlags(parsed) {
+		value := flag.Target
+		isEmpty := value.IsZero() || value.Kind() == reflect.Slice && value.Len() == 0
+		if name := settings[flag.Name]; name != "" && (isEmpty || name == "rate" && rate == 0) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (c *Settings) run(s *session.Session, parsed *kong.Context, reverses bool) error {
 	rate, err := parseRate(c.Rate)
 	if err != nil {
 		return err
@@ -77,7 +95,7 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 		Name: c.Name, Seeds: strings.Fields(strings.Join(c.From, " ")), Credentials: c.Credentials,
 		Topics: c.Topics, Except: c.Except, Without: c.Without, Replicas: c.Replicas, Rate: rate,
 		MaxLag: c.MaxLag, KeepRetention: c.KeepRetention, Cuts: c.Cuts, Reverses: reverses,
-	}}}
+	}, Reset: resets(parsed, rate)}}
 	if w.node, err = s.Node(); err != nil {
 		return err
 	}
@@ -94,6 +112,7 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 			return err
 		}
 	}
+	w.request.Confirm = len(w.plan.Risks) > 0
 	if err := w.saveDiverged(); err != nil {
 		return err
 	}
@@ -246,6 +265,9 @@ func (w *adding) show() error {
 	}
 	err := table.End()
 	printNewNotes(w.Session, w.plan.Notes, nil)
+	for _, risk := range w.plan.Risks {
+		w.Note("Warning: %s", risk)
+	}
 	return err
 }
 
@@ -261,6 +283,8 @@ func (w *adding) question() string {
 		return fmt.Sprintf("Truncate %s here, and follow the other cluster?", countTopics(len(diverged)))
 	case adopted > 0:
 		return fmt.Sprintf("Make %s of this cluster read-only, and follow the source?", countTopics(adopted))
+	case len(w.plan.Risks) > 0:
+		return fmt.Sprintf("Change the settings of mirror %s?", w.plan.Mirror.Name)
 	}
 	return ""
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
@@ -16,31 +18,43 @@ import (
 // Failover is chronik-server mirror failover.
 type Failover struct {
 	Selection
-	Fence      bool `name:"fence" help:"Make these topics read-only at a Chronik source as soon as it can be reached."`
-	Consistent bool `name:"consistent" help:"Go back to the newest moment at which each transaction was whole, and save the later records."`
-	Drill      bool `name:"drill" help:"Only rehearse: the source goes on, and mirror discard takes the topics back."`
-	Yes        bool `name:"yes" short:"y" help:"Do not ask."`
+	AsIs          bool `name:"as-is" help:"Open the topics as they are, even if the source answers or a transaction is split."`
+	Consistent    bool `name:"consistent" help:"Go back to the newest cut however old it is, or fail."`
+	AbandonSource bool `name:"abandon-source" help:"Fail over although the source answers."`
+	NoFence       bool `name:"no-fence" help:"Leave a Chronik source writable when it is back."`
+	Fence         bool `name:"fence" hidden:"" help:"Make a Chronik source read-only when it is back, which is the default."`
+	Drill         bool `name:"drill" help:"Only rehearse: the source goes on, and mirror discard takes the topics back."`
+	Yes           bool `name:"yes" short:"y" help:"Do not ask."`
 }
 
 const drillRemark = "These topics are not copied until mirror discard, which deletes what clients write here."
 
 const failoverRemark = "What the source has taken within AGE may be lost, LAG records at least, and open " +
-	"transactions are aborted. If the source runs, use mirror promote."
+	"transactions are aborted."
 
 // Run returns when the topics are writable.
-func (f *Failover) Run(s *session.Session) error {
+func (f *Failover) Run(s *session.Session, parsed *kong.Context) error {
+	return completeCommands(parsed, f.run(s))
+}
+
+func (f *Failover) run(s *session.Session) error {
 	request := f.change(api.Failover)
 	request.Fence, request.Consistent, request.Drill = f.Fence, f.Consistent, f.Drill
+	request.AsIs, request.AbandonSource, request.NoFence = f.AsIs, f.AbandonSource, f.NoFence
 	w, err := beginSwitch(s, request)
 	if err != nil {
 		return err
+	}
+	if f.Yes && w.changed.SourceGone { // Without a question in between, a second probe would only cost time.
+		w.request.AbandonSource = true
 	}
 	question, remark := "Fail over "+countTopics(len(w.following())), failoverRemark
 	if f.Drill {
 		question, remark = "Begin a drill with "+countTopics(len(w.following())), drillRemark
 	}
 	if cut := w.changed.Cut; cut != nil {
-		remark += fmt.Sprintf(" The topics and their groups go back to %s.", cut.At.Local().Format(timeLayout))
+		remark += fmt.Sprintf(" The topics and their groups go back to %s, and later records are saved.",
+			cut.At.Local().Format(timeLayout))
 	}
 	if err := w.confirm(f.Yes, question, remark); err != nil {
 		return err
@@ -70,7 +84,7 @@ func (w *switching) isCurrent() bool {
 
 const timeLayout = time.DateTime + " MST"
 
-// saveBeyondCut stops the topics, and saves the records that a consistent failover removes.
+// saveBeyondCut stops the topics, and saves the records that the failover removes.
 func (w *switching) saveBeyondCut() error {
 	freeze := w.request
 	freeze.Action = api.Freeze
@@ -165,12 +179,15 @@ func (w *switching) printAdvice() {
 		w.Note("Within these topics, each transaction is whole or absent. Other topics may have another state.")
 	case isCut:
 		w.Note("Each transaction is whole or absent, and the groups are at the offsets that belong to them.")
-	default:
+	case w.request.AsIs || w.request.Drill || len(cutTimes) > 1:
 		w.Note("A transaction may be here in some partitions only, so exactly-once applications have to rebuild " +
 			"their state.")
 	}
-	if !w.request.Drill {
+	if w.request.NoFence {
 		w.Note("Keep clients away from the source, and run mirror reverse there when it is back.")
+	} else if !w.request.Drill {
+		w.Note("A Chronik source becomes read-only once this cluster reaches it; run mirror reverse there. Keep " +
+			"clients away from Kafka.")
 	}
 }
 
@@ -218,27 +235,20 @@ func abortedText(p *api.Partition) string {
 // Remove is chronik-server mirror remove.
 type Remove struct {
 	Name string `arg:"" name:"name" help:"Name of the mirror."`
+	AsIs bool   `name:"as-is" help:"Open the topics that still follow, even if the source answers or a transaction is split."`
 	Yes  bool   `name:"yes" short:"y" help:"Do not ask."`
 }
 
-const removeRemark = "These topics stop following, and become writable as they are, like after " +
-	"mirror failover."
-
-func (w *switching) drillWarning() string {
-	if slices.ContainsFunc(w.topics, func(topic api.Topic) bool { return topic.Drill }) {
-		return " The records of the drill stay for good."
-	}
-	return ""
-}
+const removeRemark = "These topics stop following, and become writable as they are."
 
 // Run removes the mirror.
-func (r *Remove) Run(s *session.Session) error {
-	w, err := beginSwitch(s, api.Change{Name: r.Name, Action: api.Remove})
+func (r *Remove) Run(s *session.Session, parsed *kong.Context) error {
+	w, err := beginSwitch(s, api.Change{Name: r.Name, Action: api.Remove, AsIs: r.AsIs})
 	if err == nil {
-		err = w.confirmAndSend(r.Yes, "Remove the mirror "+r.Name, removeRemark+w.drillWarning())
+		err = w.confirmAndSend(r.Yes, "Remove the mirror "+r.Name, removeRemark)
 	}
 	if err != nil {
-		return err
+		return completeCommands(parsed, err)
 	}
 	return report(s, api.Changed{Topics: w.names}, "Mirror %s is removed. Its topics, ACLs and users stay.",
 		r.Name)

@@ -107,7 +107,7 @@ func (c *Status) printMirror(s *session.Session, mirror *api.Mirror) error {
 			table.Row(part.Name, show.Right(age), note)
 		}
 		if mirror.CutAge != nil {
-			table.Row("cuts", show.Right(ageText(mirror.CutAge)), "what failover --consistent goes back to")
+			table.Row("cuts", show.Right(ageText(mirror.CutAge)), "what a failover goes back to")
 		}
 		err = errors.Join(err, s.Line(""), table.End())
 	}

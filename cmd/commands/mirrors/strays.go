@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -39,7 +40,7 @@ func strayName(topic, topicID string, forkedAt int64) string {
 	const longest = 220
 	id, _ := image.ParseTopicID(topicID) // The node has written it.
 	sum := crc32.ChecksumIEEE(binary.BigEndian.AppendUint64(id[:], uint64(forkedAt)))
-	return fmt.Sprintf("%s-unmirrored-%08x", topic[:min(len(topic), longest)], sum)
+	return fmt.Sprintf("%s%s%08x", topic[:min(len(topic), longest)], api.SavedInfix, sum)
 }
 
 // recopied counts the partitions that end below their fork after a truncation.

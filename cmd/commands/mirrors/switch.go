@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
@@ -69,12 +72,14 @@ func (w *switching) confirmAndSend(yes bool, verb, remark string) error {
 // confirm shows the topics that still follow with a remark, and asks.
 func (w *switching) confirm(yes bool, verb, remark string) error {
 	following := w.following()
-	if (len(following) > 0 || w.request.Action == api.Remove && w.drillWarning() != "") && !w.JSON {
+	if len(following) > 0 && !w.JSON {
 		if err := printTopics(w.Session, following); err != nil {
 			return err
 		}
 		w.printNotes()
 		w.Note("%s", remark)
+	} else if !w.JSON {
+		printNewNotes(w.Session, w.changed.Notes, nil)
 	}
 	if len(following) > 0 || w.request.Action == api.Remove {
 		return w.Confirm(yes, verb+"?")
@@ -115,19 +120,51 @@ func (w *switching) awaitWritable() error {
 // Promote is chronik-server mirror promote.
 type Promote struct {
 	Selection
-	Timeout     time.Duration `name:"timeout" default:"2m" placeholder:"TIME" help:"Give up after this time, and leave the source in charge (default 2m)."`
-	ReadOnlyFor time.Duration `name:"read-only-for" placeholder:"TIME" help:"Let the copy catch up first, and give up once the source has been read-only for so long, such as 10s."`
-	Redirect    bool          `name:"redirect" help:"Afterwards have the source send its producers and consumers to their bootstrap address."`
-	DryRun      bool          `name:"dry-run" help:"Only check that nothing would hold up the promotion."`
-	Yes         bool          `name:"yes" short:"y" help:"Do not ask."`
+	Timeout          time.Duration `name:"timeout" default:"2m" placeholder:"TIME" help:"Give up after this time, and leave the source in charge (default 2m)."`
+	ReadOnlyFor      time.Duration `name:"read-only-for" placeholder:"TIME" help:"Give up once the source has been read-only for so long (default 30s)."`
+	NoCatchUp        bool          `name:"no-catch-up" help:"Make the source read-only before the copy has caught up, for up to --timeout."`
+	AllowStaleGroups bool          `name:"allow-stale-groups" help:"Let groups that have members here keep their offsets."`
+	Redirect         bool          `name:"redirect" help:"Afterwards have the source send its producers and consumers to their bootstrap address."`
+	DryRun           bool          `name:"dry-run" help:"Only check that nothing would hold up the promotion."`
+	Yes              bool          `name:"yes" short:"y" help:"Do not ask."`
 }
 
 const promoteRemark = "A Chronik source becomes read-only. Kafka does not, so " +
 	"stop or move its producers first: the promotion waits until it has been quiet for 5 s."
 
 // Run returns when the topics are writable, or the promotion has been given up.
-func (p *Promote) Run(s *session.Session) error {
+func (p *Promote) Run(s *session.Session, parsed *kong.Context) error {
+	return completeCommands(parsed, p.offerWayOn(p.run(s)))
+}
+
+// offerWayOn adds the command that accepts what a promotion has waited for, if there is one. err may be nil.
+func (p *Promote) offerWayOn(err error) error {
+	request, flags := p.change(api.Promote), []string{"--timeout", p.Timeout.String()}
+	mentions := func(text string) bool { return err != nil && strings.Contains(err.Error(), text) }
+	isStale := mentions("--allow-stale-groups")
+	isSlow := !isStale &&
+		(mentions("ends at offset") || mentions("open transaction") || mentions("--read-only-for"))
+	if isStale || p.AllowStaleGroups {
+		flags = append(flags, "--allow-stale-groups")
+	}
+	if isSlow || p.NoCatchUp {
+		flags = append(flags, "--no-catch-up")
+	}
+	if p.Redirect {
+		flags = append(flags, "--redirect")
+	}
+	switch command := request.Command(api.Promote, flags...); {
+	case isStale:
+		return fmt.Errorf("%w. With %s, they may repeat or skip records", err, command)
+	case isSlow && !p.NoCatchUp && (mentions("given up") || mentions("would wait")):
+		return fmt.Errorf("%w. With %s, the source's producers wait for up to that timeout", err, command)
+	}
+	return err
+}
+
+func (p *Promote) run(s *session.Session) error {
 	request := p.change(api.Promote)
+	request.NoCatchUp, request.AllowStaleGroups = p.NoCatchUp, p.AllowStaleGroups
 	request.Timeout, request.ReadOnlyFor, request.Redirect = p.Timeout, p.ReadOnlyFor, p.Redirect
 	w, err := beginSwitch(s, request)
 	if err != nil {
@@ -141,7 +178,7 @@ func (p *Promote) Run(s *session.Session) error {
 	}
 	if p.Redirect && len(w.following()) > 0 { // An obstacle would otherwise cost the whole timeout.
 		check := request
-		check.Action, check.ReadOnlyFor = api.Check, 0
+		check.Action, check.ReadOnlyFor, check.NoCatchUp, check.AllowStaleGroups = api.Check, 0, true, true
 		if _, err := w.node.ChangeMirror(w.Context, check); err != nil {
 			return err
 		}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
-	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/tlspolicy"
@@ -67,7 +66,7 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 	settings := tlspolicy.New()
 	if t.file.TLS != nil {
 		if settings = t.file.TLS.Clone(); settings.InsecureSkipVerify {
-			properties.AcceptAnyHost(settings) // The check has to see the CAs of --ca.
+			tlspolicy.AcceptAnyHost(settings) // The check has to see the CAs of --ca.
 		}
 	}
 	if t.CA != "" {

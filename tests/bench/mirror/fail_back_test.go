@@ -22,8 +22,11 @@ func BenchmarkFailBack(b *testing.B) {
 		fill(b, east.client(batches), "orders", shared)
 		west.follow(east.Address)
 		west.awaitCurrent(int64(shared), "orders")
-		if west.run("mirror", command, "source", "--yes"); command == "failover" {
+		if command == "failover" {
+			west.run("mirror", command, "source", "--yes", "--as-is", "--no-fence")
 			fill(b, east.client(), "orders", partitions)
+		} else {
+			west.run("mirror", command, "source", "--yes")
 		}
 		fill(b, west.client(batches), "orders", lacking)
 		east.run("mirror", "reverse", "west", "--from", line.Address, "--yes")

@@ -31,6 +31,7 @@ func playMirrors(s *scenario) {
 	s.target = source
 	s.run("mirror reverse west --from $B_KAFKA --without users --max-lag 1h --yes --json")
 	s.run("mirror status --wait 3m")
+	s.run("mirror failover west --as-is --yes --json") // A source that answers needs the flag.
 	s.run("mirror failover west --yes --json")
 	s.run("mirror remove west --yes --json")
 }

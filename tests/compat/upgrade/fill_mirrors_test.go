@@ -115,14 +115,16 @@ func (s sites) interrupt() error {
 }
 
 func (s sites) switchOver() error {
-	err := s.west.commands("mirror promote east promoted reversed --yes", "mirror failover east failed-over --yes")
+	err := s.west.commands("mirror promote east promoted reversed --yes",
+		"mirror failover east failed-over --as-is --no-fence --yes")
 	if err != nil {
 		return err
 	}
 	return errors.Join(s.west.write(s.west.client, "reversed", 1, 10, 5),
 		s.east.commands("mirror reverse west reversed --except _schemas --without acls,users --yes --from "+
 			s.west.endpoint.kafka, "mirror status --wait 2m"),
-		s.west.changeMirror(api.Change{Action: api.Promote, Topics: []string{"promoting"}, Timeout: 15 * time.Minute}))
+		s.west.changeMirror(api.Change{Action: api.Promote, Topics: []string{"promoting"}, Timeout: 15 * time.Minute,
+			NoCatchUp: true}))
 }
 
 // addImporting leaves a topic as an interrupted import does.

@@ -73,9 +73,9 @@ func (s sites) fork() error {
 		return errors.Join(s.east.write(s.east.client, topic, 1, 10, 5), s.west.write(s.west.client, topic, 1, 10, 3))
 	}
 	err := s.west.until("a cut", func() error {
-		return s.west.command("mirror failover east fenced --consistent --fence --yes")
+		return s.west.command("mirror failover east fenced --consistent --abandon-source --yes")
 	})
-	if err = errors.Join(err, s.west.command("mirror failover east truncated --yes")); err != nil {
+	if err = errors.Join(err, s.west.command("mirror failover east truncated --as-is --no-fence --yes")); err != nil {
 		return err
 	}
 	err = errors.Join(diverge("truncated"), s.east.commands(

@@ -55,7 +55,7 @@ func resumeMirrors(source, standby *cluster) {
 	must(t, errors.Join(commitOpenTransaction(there.ctx, there.client), allow(there.ctx, there.client, "later"),
 		there.write(there.client, "following", 1, 1, 1), there.write(there.client, "skipped", 1, 1, 1),
 		here.changeMirror(api.Change{Action: api.Resume, Topics: []string{"paused"}}),
-		here.changeMirror(api.Change{Action: api.Failover, Topics: []string{"failed"}})))
+		here.changeMirror(api.Change{Action: api.Failover, Topics: []string{"failed"}, AsIs: true, NoFence: true})))
 	states := westStates()
 	states["paused"], states["promoting"], states["failed"] = api.Current, api.Promoted, api.Promoted
 	standby.awaitMirror(east, states)

@@ -79,7 +79,7 @@ func TestAddNamesEachMissingPermissionAndAccessFollows(t *testing.T) {
 		a.allow("mirror", kadm.NewACLs().Clusters(), kadm.OpDescribe, kadm.OpAlter)
 		w.start("open", 1, func(n *testcluster.Node) { n.Config.Mirror.CredentialsFile = file }).refuses(add, "set access.acls")
 		output := b.mirror(add)
-		w.must(mentions(output, "For mirror promote"))
+		w.must(mentions(output, "cannot fence the source"))
 		b.expect("orders", "0:a")
 
 		a.setUser("ann", "first")

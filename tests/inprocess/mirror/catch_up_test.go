@@ -55,7 +55,7 @@ func TestAPromotionThatCannotSucceedStopsNoProducer(t *testing.T) {
 				w.must(mentions(b.mirror("promote m --dry-run --read-only-for 10s"), "Nothing holds up the promotion of 2 topics"))
 				prepare(a, b)
 				b.refuses("promote m --dry-run --read-only-for 10s", "a promotion would wait", reason)
-				pause, output := b.longestPause(a, "promote m --yes --timeout 30s --read-only-for 10s")
+				pause, output := b.longestPause(a, "promote m --yes --timeout 30s")
 				if w.must(mentions(output, "was given up", reason)); pause > 100*time.Millisecond {
 					t.Errorf("a record has waited for %v at the source", pause)
 				}
@@ -72,7 +72,7 @@ func TestAPromotionWithoutABudgetSealsNoSourceThatLacksATopic(t *testing.T) {
 		b.expect("scratch", "0:s")
 		a.delete("scratch")
 		b.refuses("promote m --dry-run", "has deleted the topic")
-		pause, output := b.longestPause(a, "promote m --yes --timeout 30s")
+		pause, output := b.longestPause(a, "promote m --yes --timeout 30s --no-catch-up")
 		if w.must(mentions(output, "has deleted the topic")); pause > 100*time.Millisecond {
 			t.Errorf("a record has waited for %v at the source", pause)
 		}
@@ -84,7 +84,7 @@ func TestAPromotionWithoutABudgetOutlastsALongTransaction(t *testing.T) {
 		a, b := w.pair()
 		open := a.begin("long", "orders", "c")
 		time.AfterFunc(time.Minute, func() { w.must(open.EndTransaction(w.ctx, kgo.TryCommit)) })
-		b.mirror("promote m --yes")
+		b.mirror("promote m --yes --no-catch-up")
 		b.expect("orders", "0:a 1:b 2:c")
 	})
 }
@@ -127,10 +127,10 @@ func TestResumeRefusesWhatNoLongerFollows(t *testing.T) {
 		a.create("payments", 1)
 		a.write("payments", "p")
 		b.expect("payments", "0:p")
-		b.mirror("failover m orders --yes")
+		b.mirror("failover m orders --yes --as-is --no-fence")
 		b.refuses("resume m orders", "nothing to resume")
 		b.mirror("resume m")
-		b.mirror("failover m --yes")
+		b.mirror("failover m --yes --as-is --no-fence")
 		b.refuses("resume m", "has ended")
 	})
 }

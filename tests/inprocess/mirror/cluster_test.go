@@ -377,3 +377,21 @@ func (c *cluster) cutFrom(other *cluster) (heal func()) {
 		}
 	}
 }
+
+func (c *cluster) tryCreate(topic string) error {
+	_, err := c.admin.CreateTopic(c.ctx, 1, -1, nil, topic)
+	return err
+}
+
+// offered returns the words after "mirror" of the command with a flag that the refusal of a line offers.
+func (c *cluster) offered(line, flag string) string {
+	c.t.Helper()
+	_, err := c.try(line)
+	for _, rest := range strings.Split(fmt.Sprint(err), api.CommandStart)[1:] {
+		if command, _, _ := strings.Cut(rest, "`"); strings.Contains(command, flag) {
+			return command
+		}
+	}
+	c.t.Fatalf("mirror %s: got %v, want a refusal that offers %s", line, err, flag)
+	return ""
+}

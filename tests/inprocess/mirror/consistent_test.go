@@ -40,7 +40,7 @@ func (w *world) splitTransfer(nodes int) (a, b *cluster) {
 	a.create("credits", 1)
 	a.transfer("first")
 	a.commit("readers", "debits", 1)
-	b.follow(a, "--cuts")
+	b.follow(a)
 	b.awaitCut()
 	b.mirror("pause m credits")
 	time.Sleep(time.Second)
@@ -62,14 +62,14 @@ func TestAConsistentFailoverSplitsNoTransaction(t *testing.T) {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			run(t, func(w *world) {
 				a, b := w.splitTransfer(nodes)
-				output := b.mirror("failover m --consistent --yes")
+				output := b.mirror("failover m --yes")
 				w.must(mentions(output, "Saved 2 records of debits", "Each transaction is whole or absent"))
 				b.expect(savedDebits.FindString(output), "0:second 1:plain")
 				b.expectOffset("readers", "debits", "1@-1")
 				b.transfer("third")
 				b.expect("debits", "0:first 2:third")
 				b.expect("credits", "0:first 2:third")
-				w.must(mentions(b.mirror("failover m --consistent --yes"), "Each transaction is whole or absent"))
+				w.must(mentions(b.mirror("failover m --yes"), "Each transaction is whole or absent"))
 
 				w.must(a.Start())
 				time.Sleep(11 * time.Minute) // The open transaction times out.
@@ -89,9 +89,9 @@ func TestAnInterruptedConsistentFailoverIsRepeatedOrGivenUp(t *testing.T) {
 				_, err := b.node().ChangeMirror(w.ctx, api.Change{Name: "m", Action: api.Freeze, Consistent: true})
 				w.must(err)
 				b.restart()
-				b.expectProblem("A consistent failover has stopped credits, debits")
+				b.expectProblem("A failover has stopped credits, debits")
 				if repeats {
-					b.expect(savedDebits.FindString(b.mirror("failover m --consistent --yes")), "0:second 1:plain")
+					b.expect(savedDebits.FindString(b.mirror("failover m --yes")), "0:second 1:plain")
 					b.expect("debits", "0:first")
 					return
 				}
@@ -125,21 +125,21 @@ func TestAConsistentDrillIsDiscarded(t *testing.T) {
 
 func TestWithoutACutAConsistentFailoverChangesNothing(t *testing.T) {
 	run(t, func(w *world) {
-		a, b := w.pair()
+		a, b := w.pair("--without cuts")
 		w.must(a.begin("teller", "orders", "c").EndTransaction(w.ctx, kgo.TryCommit))
-		b.refuses("failover m --consistent --yes", "there is no consistent cut", "without --cuts")
+		b.refuses("failover m --consistent --abandon-source --yes", "there is no consistent cut", "--without cuts")
 		b.mirror("status --wait 1m")
 	})
 }
 
 func TestASourceWithoutTransactionsGoesBackToItsCutToo(t *testing.T) {
 	run(t, func(w *world) {
-		a, b := w.pair("--cuts")
+		a, b := w.pair()
 		b.awaitCut()
 		a.write("orders", "c")
 		b.expect("orders", "0:a 1:b 2:c")
 		b.awaitCut()
-		w.must(mentions(b.mirror("failover m --consistent --yes"), "go back to", "Each transaction is whole or absent"))
+		w.must(mentions(b.mirror("failover m --consistent --abandon-source --yes"), "go back to", "Each transaction is whole or absent"))
 		b.expect("orders", "0:a 1:b 2:c")
 	})
 }
@@ -147,7 +147,7 @@ func TestASourceWithoutTransactionsGoesBackToItsCutToo(t *testing.T) {
 // Kafka Streams deletes its input as soon as it has committed it.
 func TestInputStaysUntilNoCutNeedsIt(t *testing.T) {
 	run(t, func(w *world) {
-		a, b := w.pair("--cuts")
+		a, b := w.pair()
 		a.create("other", 1)
 		w.must(a.begin("teller", "other", "t").EndTransaction(w.ctx, kgo.TryCommit))
 		a.commit("readers", "orders", 0)
@@ -163,7 +163,7 @@ func TestInputStaysUntilNoCutNeedsIt(t *testing.T) {
 
 		time.Sleep(20 * time.Minute) // The cut is given up.
 		b.expect("orders", "")
-		if _, err := b.try("failover m --consistent --yes"); err == nil {
+		if _, err := b.try("failover m --consistent --abandon-source --yes"); err == nil {
 			w.must(errors.New("the mirror has gone back to a cut whose input is deleted"))
 		}
 	})
@@ -181,12 +181,12 @@ func (w *world) transferred() (a, b *cluster) {
 func TestFailoversAtTwoCutsAreNotCalledConsistent(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.transferred()
-		b.follow(a, "--cuts")
+		b.follow(a)
 		b.awaitCut()
-		w.must(mentions(b.mirror("failover m debits --consistent --yes"), "Within these topics"))
+		w.must(mentions(b.mirror("failover m debits --no-fence --consistent --abandon-source --yes"), "Within these topics"))
 		a.transfer("second")
 		b.awaitCut()
-		w.must(mentions(b.mirror("failover m --consistent --yes"), "A transaction may be here in some partitions only"))
+		w.must(mentions(b.mirror("failover m --consistent --abandon-source --yes"), "A transaction may be here in some partitions only"))
 	})
 }
 
@@ -197,9 +197,9 @@ func TestAStandbyOfAStandbyGetsNoCut(t *testing.T) {
 		w.must(b.begin("own", "local", "t").EndTransaction(w.ctx, kgo.TryCommit))
 		b.follow(a)
 		c := w.start("c", 1)
-		c.follow(b, "--cuts")
+		c.follow(b)
 		w.eventually(func() error { return mentions(c.status().Notes, "is itself a copy at the source") })
-		c.refuses("failover m --consistent --yes", "there is no consistent cut")
+		c.refuses("failover m --consistent --abandon-source --yes", "there is no consistent cut")
 	})
 }
 
@@ -207,10 +207,10 @@ func TestAConsistentFailoverLeavesGroupsThatAreNotCopied(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.transferred()
 		a.commit("readers", "debits", 2)
-		b.follow(a, "--cuts --without groups")
+		b.follow(a, "--without groups")
 		b.commit("readers", "debits", 0)
 		b.awaitCut()
-		b.mirror("failover m --consistent --yes")
+		b.mirror("failover m --consistent --abandon-source --yes")
 		w.must(same(b.offsetOf("readers", "debits"), "0@-1"))
 	})
 }
@@ -220,9 +220,9 @@ func TestAConsistentFailoverWaitsForGroupsThatHaveToGoBack(t *testing.T) {
 		_, b := w.splitTransfer(1)
 		member := b.client(kgo.ConsumeTopics("debits"), kgo.ConsumerGroup("readers"), kgo.DisableAutoCommit())
 		w.poll(member)
-		b.refuses("failover m --consistent --yes", "stop them first: readers")
+		b.refuses("failover m --consistent --abandon-source --yes", "stop them first: readers")
 		member.Close()
-		b.mirror("failover m --consistent --yes")
+		b.mirror("failover m --consistent --abandon-source --yes")
 		w.must(same(b.offsetOf("readers", "debits"), "1@-1"))
 	})
 }
@@ -230,7 +230,7 @@ func TestAConsistentFailoverWaitsForGroupsThatHaveToGoBack(t *testing.T) {
 func TestWithoutCutsAPauseHoldsUpNoDeletion(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.transferred()
-		b.follow(a)
+		b.follow(a, "--without cuts")
 		b.mirror("pause m credits")
 		a.trim("debits", 2)
 		b.expect("debits", "")
@@ -244,7 +244,7 @@ func TestTheFirstTransactionsOfASourceAreNotSplit(t *testing.T) {
 			a.create(topic, 1)
 			a.write(topic, "plain")
 		}
-		b.follow(a, "--cuts")
+		b.follow(a)
 		b.awaitCut()
 		b.mirror("pause m credits")
 		time.Sleep(time.Second)
@@ -253,7 +253,7 @@ func TestTheFirstTransactionsOfASourceAreNotSplit(t *testing.T) {
 		b.expect("debits", "0:plain 1:first")
 		b.expectOffset("readers", "debits", "2@-1")
 		a.kill()
-		output := b.mirror("failover m --consistent --yes")
+		output := b.mirror("failover m --consistent --abandon-source --yes")
 		w.must(mentions(output, "Each transaction is whole or absent"))
 		b.expect("debits", "0:plain")
 		b.expect("credits", "0:plain")
@@ -267,9 +267,9 @@ func TestAStandbyWithoutTransactionsOfItsOwnGivesNoCut(t *testing.T) {
 		a, b := w.transferred()
 		b.follow(a)
 		c := w.start("c", 1)
-		c.follow(b, "--cuts")
+		c.follow(b)
 		w.eventually(func() error { return mentions(c.status().Notes, "is itself a copy at the source") })
-		c.refuses("failover m --consistent --yes", "there is no consistent cut")
+		c.refuses("failover m --consistent --abandon-source --yes", "there is no consistent cut")
 	})
 }
 
@@ -283,10 +283,10 @@ func TestTopicsThatWereOpenedAsTheyWereHaveNoConsistentFailover(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			run(t, func(w *world) {
 				a, b := w.transferred()
-				b.follow(a, "--cuts")
+				b.follow(a)
 				b.awaitCut()
-				b.mirror("failover m --yes " + c.first)
-				b.refuses("failover m --consistent --yes "+c.second, c.reason)
+				b.mirror("failover m --yes --as-is " + c.first)
+				b.refuses("failover m --consistent --abandon-source --yes "+c.second, c.reason)
 			})
 		})
 	}
@@ -294,7 +294,7 @@ func TestTopicsThatWereOpenedAsTheyWereHaveNoConsistentFailover(t *testing.T) {
 
 func TestAConsistentFailoverIsRepeatedAndMayFollowAPromotion(t *testing.T) {
 	run(t, func(w *world) {
-		a, b := w.pair("--cuts")
+		a, b := w.pair()
 		a.create("moved", 1)
 		b.awaitCut()
 		b.awaitCut()
@@ -304,7 +304,7 @@ func TestAConsistentFailoverIsRepeatedAndMayFollowAPromotion(t *testing.T) {
 		}
 		b.mirror("discard m --yes")
 		for range 2 {
-			b.mirror("failover m --consistent --yes")
+			b.mirror("failover m --consistent --abandon-source --yes")
 		}
 		b.expect("orders", "0:a 1:b")
 	})

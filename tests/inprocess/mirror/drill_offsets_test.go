@@ -172,7 +172,7 @@ func TestShareGroupsGoBackWithAConsistentDrillAndItsDiscard(t *testing.T) {
 		b.write("orders", "x")
 		b.setStart("workers", "orders", 3)
 		b.mirror("discard m --yes")
-		b.mirror("failover m --consistent --yes")
+		b.mirror("failover m --abandon-source --yes")
 		w.eventually(func() error { return same(b.startOf("workers", "orders"), "1") })
 	})
 }

@@ -35,6 +35,7 @@ func TestADrillLeavesProductionAloneAndIsDiscarded(t *testing.T) {
 			time.Sleep(time.Minute)
 			w.must(mentions(b.mirror("status --wait 1m"), "is current", "in a drill"))
 			b.refuses("failover m --yes", "run mirror discard first")
+			b.refuses("remove m --yes --as-is", "`chronik-server mirror discard m --yes`")
 			b.refuses("promote m --yes", "run mirror discard first")
 			a.refuses("reverse m --yes --without acls,users --from "+b.seeds(), "in a drill there")
 
@@ -62,6 +63,7 @@ func TestADrillIsDiscardedWithoutTheSource(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pair()
 		a.commit("readers", "orders", 1)
+		b.awaitCut()
 		b.expectOffset("readers", "orders", "1@-1")
 		b.mirror("failover m --drill --yes")
 		b.write("orders", "x")
@@ -197,7 +199,7 @@ func TestVerifyCallsNoTopicOfADrillEqual(t *testing.T) {
 		b.mirror("discard m --yes")
 		b.expect("orders", "0:a 1:b 2:c")
 		b.mirror("pause m payments")
-		b.mirror("failover m orders --yes")
+		b.mirror("failover m orders --yes --as-is --no-fence")
 		w.must(mentions(b.mirror("verify m"), "the same 6 records", "later records were not compared: orders, payments."))
 	})
 }

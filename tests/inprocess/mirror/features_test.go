@@ -140,3 +140,22 @@ func TestRetentionOfTheStandbyApplies(t *testing.T) {
 		b.mirror("status --wait 1m")
 	})
 }
+
+func TestCompactionThatIsTurnedOnDuringAPauseIsNoDivergence(t *testing.T) {
+	run(t, func(w *world) {
+		often := func(n *testcluster.Node) { n.Config.Log.CompactionCheckInterval = time.Second }
+		a, b := w.start("a", 1, often), w.start("b", 1)
+		a.create("orders", 1)
+		a.write("orders", "other=1", "k=1")
+		b.follow(a)
+		b.mirror("pause m")
+		time.Sleep(time.Second)
+		a.write("orders", "k=2")
+		w.must(topics.Configure(w.ctx, a.producer, "orders", "cleanup.policy", "compact"))
+		w.must(topics.Configure(w.ctx, a.producer, "orders", "max.compaction.lag.ms", "1000"))
+		a.expect("orders", "0:other=1 2:k=2")
+		b.mirror("resume m")
+		w.eventually(func() error { return mentions(listed(b.committed("orders")), "2:k=2") })
+		b.mirror("status --wait 1m")
+	})
+}

@@ -9,7 +9,7 @@ func TestAFormerSourceThatTakesRecordsIsReportedUntilItIsReversed(t *testing.T) 
 	run(t, func(w *world) {
 		a, b := w.pair()
 		a.kill()
-		b.mirror("failover m --yes")
+		b.mirror("failover m --yes --no-fence")
 		b.write("orders", "c", "d")
 		w.must(a.Start())
 		time.Sleep(time.Minute)
@@ -23,10 +23,10 @@ func TestAFormerSourceThatTakesRecordsIsReportedUntilItIsReversed(t *testing.T) 
 	})
 }
 
-func TestAFailoverFencesTheSourceOnRequest(t *testing.T) {
+func TestAFailoverFencesTheSource(t *testing.T) {
 	for name, lines := range map[string][]string{
-		"at once": {"failover m --yes --fence"},
-		"later":   {"failover m --yes", "failover m --yes --fence"},
+		"at once": {"failover m --yes"},
+		"later":   {"failover m --yes --no-fence", "failover m --yes --fence"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, func(w *world) {
@@ -40,6 +40,7 @@ func TestAFailoverFencesTheSourceOnRequest(t *testing.T) {
 				heal()
 				time.Sleep(time.Minute)
 				a.expectSealed("orders")
+				w.must(mentions(a.tryCreate("later"), "POLICY_VIOLATION"))
 				b.mirror("status")
 				a.expect(savedTopic.FindString(a.mirror("reverse m --yes --from "+b.seeds())), "0:stray")
 			})
@@ -50,11 +51,11 @@ func TestAFailoverFencesTheSourceOnRequest(t *testing.T) {
 func TestAnOldFenceLeavesASourceAloneThatHasTakenOverAgain(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pair()
-		b.mirror("failover m --yes --fence")
+		b.mirror("failover m --yes --as-is")
 		time.Sleep(time.Minute)
 		a.mirror("reverse m --yes --from " + b.seeds())
 		a.mirror("status --wait 1m")
-		a.mirror("failover m --yes")
+		a.mirror("failover m --yes --as-is --no-fence")
 		time.Sleep(time.Minute)
 		a.write("orders", "c")
 		b.write("orders", "stray")

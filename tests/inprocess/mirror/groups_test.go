@@ -25,7 +25,7 @@ func TestOffsetsAreCappedAndNeverCopiedAfterTheSwitch(t *testing.T) {
 		w.must(err)
 		b.expectOffset("readers", "orders", "none")
 
-		b.mirror("failover m --yes")
+		b.mirror("failover m --yes --as-is --no-fence")
 		b.commit("readers", "orders", 1)
 		a.commit("readers", "orders", 3)
 		time.Sleep(15 * time.Second)

@@ -73,7 +73,7 @@ func TestAPausedPartitionIsNamedAndHoldsBackNoOffset(t *testing.T) {
 		b.mirror("pause m invoices")
 		b.expectOffset("billing", "orders", "2@-1")
 		time.Sleep(10 * time.Second)
-		w.must(mentions(b.mirror("failover m --yes"), "may be ahead of their output: invoices-0"))
+		w.must(mentions(b.mirror("failover m --yes --as-is --no-fence"), "may be ahead of their output: invoices-0"))
 	})
 }
 

@@ -100,7 +100,7 @@ func TestACopyThatHasGivenUpRecordsIsNeitherCurrentNorPromoted(t *testing.T) {
 		t.Run(name+", failed over", func(t *testing.T) {
 			run(t, func(w *world) {
 				_, b := start(w)
-				w.must(mentions(b.mirror("failover m --yes"), "COMPLETE AS OF", "unknown"))
+				w.must(mentions(b.mirror("failover m --yes --as-is --no-fence"), "COMPLETE AS OF", "unknown"))
 			})
 		})
 	}

@@ -15,7 +15,7 @@ func (c *cluster) beginPromotion() {
 	c.t.Helper()
 	interrupted, cancel := context.WithTimeout(c.ctx, 3*time.Second)
 	defer cancel()
-	_, err := c.tryWithin(interrupted, "promote m --yes")
+	_, err := c.tryWithin(interrupted, "promote m --yes --no-catch-up")
 	c.must(mentions(err, "deadline"))
 }
 
@@ -32,7 +32,7 @@ func (c *cluster) meanwhile(source *cluster, happen func()) (output string) {
 func TestPromoteDoesNotTakeAFailoverForComplete(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pair()
-		w.must(mentions(b.meanwhile(a, func() { b.mirror("failover m --yes") }), "may be missing"))
+		w.must(mentions(b.meanwhile(a, func() { b.mirror("failover m --yes --as-is --no-fence") }), "may be missing"))
 		b.refuses("promote m --yes", "mirror failover has made orders writable")
 	})
 }
@@ -120,7 +120,61 @@ func TestAFailoverAfterAPromotionWarnsOfNoLoss(t *testing.T) {
 	run(t, func(w *world) {
 		_, b := w.pair()
 		b.mirror("promote m --yes")
-		w.must(same(b.mirror("failover m --yes"),
+		w.must(same(b.mirror("failover m --yes --as-is --no-fence"),
 			"A promotion has made 1 topic writable with all records of the source. Nothing is missing.\n"))
+	})
+}
+
+func TestAPromotionWaitsForAGroupWithStaleOffsets(t *testing.T) {
+	for _, stops := range []bool{true, false} {
+		t.Run(fmt.Sprint("its member stops: ", stops), func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.pair()
+				member := b.client(kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+				w.poll(member)
+				a.commit("readers", "orders", 2)
+				b.refuses("promote m --dry-run", "members here: readers", "--allow-stale-groups")
+				command, want := b.offered("promote m --yes --timeout 20s", "--allow-stale-groups"), "none"
+				if stops {
+					time.AfterFunc(10*time.Second, member.Close)
+					command, want = "promote m --yes", "2@-1"
+				}
+				b.mirror(command)
+				w.must(same(b.offsetOf("readers", "orders"), want))
+			})
+		})
+	}
+}
+
+func TestASealEndsTheSessionsOfTheGroupsOfItsTopics(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pairWithPayments()
+		members := map[string]*kgo.Client{}
+		for group, topics := range map[string][]string{"moves": {"orders"}, "stays": {"orders", "payments"}} {
+			members[group] = a.client(kgo.ConsumerGroup(group), kgo.ConsumeTopics(topics...), kgo.DisableAutoCommit(),
+				kgo.SessionTimeout(20*time.Minute), kgo.HeartbeatInterval(10*time.Minute))
+			w.poll(members[group])
+		}
+		b.mirror("promote m orders --yes")
+		listed, err := a.admin.ListGroups(w.ctx)
+		w.must(err)
+		w.must(same([]string{listed["moves"].State, listed["stays"].State}, "[Empty Stable]"))
+	})
+}
+
+func TestAfterAWholePromotionTheSourceRefusesNewTopicsOfTheMirror(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair("ord* --except orders-local*")
+		a.create("orders-2", 1)
+		w.eventually(func() error { return same(len(b.status().Topics), "2") })
+		b.mirror("promote m orders-2 --yes")
+		a.create("orders-3", 1)
+		w.eventually(func() error { return same(len(b.status().Topics), "3") })
+		b.mirror("promote m --yes")
+		w.must(mentions(a.tryCreate("orders-4"), "POLICY_VIOLATION"))
+		a.create("orders-local", 1)
+		a.create("other", 1)
+		a.mirror("reverse m orders --yes --from " + b.seeds())
+		a.create("orders-4", 1)
 	})
 }

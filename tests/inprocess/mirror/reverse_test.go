@@ -34,7 +34,7 @@ func TestReverseSavesWhatHasReplacedCopiedRecords(t *testing.T) {
 				w.must(source.Start())
 				a.write("orders", regrown...)
 				a.create("unseen", 1)
-				b.mirror("failover m --yes")
+				b.mirror("failover m --yes --as-is --no-fence")
 				heal()
 
 				output := a.mirror("reverse m --yes --from " + b.seeds())
@@ -49,7 +49,7 @@ func TestReverseSavesWhatHasReplacedCopiedRecords(t *testing.T) {
 func TestReverseSavesOldRecordsWithTheirTimestamps(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pair()
-		b.mirror("failover m --yes")
+		b.mirror("failover m --yes --as-is --no-fence")
 		client, now := a.client(), time.Now().Truncate(time.Millisecond)
 		ages := []time.Duration{24 * time.Hour, 31 * time.Second, 0}
 		for _, age := range ages {
@@ -69,7 +69,7 @@ func TestReverseSavesOldRecordsWithTheirTimestamps(t *testing.T) {
 func TestARepeatedReverseSavesTheRestAfterTheLogStartHasMoved(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pair()
-		b.mirror("failover m --yes")
+		b.mirror("failover m --yes --as-is --no-fence")
 		a.write("orders", "x", "y", "z")
 		name := savedTopic.FindString(a.mirror("reverse m --dry-run --from " + b.seeds()))
 		a.create(name, 1) // This is what a command leaves that is interrupted after the first record.
@@ -109,12 +109,12 @@ func TestAGroupThatGoesFurtherInTheStandbyIsNamed(t *testing.T) {
 }
 
 func TestAFormerSourceDropsTheOffsetsThatTheOtherClusterLacks(t *testing.T) {
-	for command, wantOwn := range map[string]string{"promote": "2@-1", "failover": "none"} {
+	for command, wantOwn := range map[string]string{"promote": "2@-1", "failover --as-is --no-fence": "none"} {
 		t.Run(command, func(t *testing.T) {
 			run(t, func(w *world) {
 				a, b := w.pairWithPayments()
 				b.mirror(command + " m --yes")
-				if command == "failover" {
+				if command != "promote" {
 					a.write("orders", "x")
 				}
 				b.commit("job", "orders", 1)
@@ -153,7 +153,7 @@ func TestReverseFindsTheForksOfATopicWhoseFirstPartitionNeverFollowed(t *testing
 		w.must(err)
 		b.mirror("add m --yes --from " + a.seeds())
 		b.expect("orders", "0:a")
-		b.mirror("failover m --yes")
+		b.mirror("failover m --yes --as-is --no-fence")
 		faults.Clear()
 		if fork := b.status().Topics[0].Partitions[0].Fork; fork != nil {
 			w.t.Fatalf("got the fork %+v, want that the first partition has missed the mirror", fork)
@@ -162,4 +162,23 @@ func TestReverseFindsTheForksOfATopicWhoseFirstPartitionNeverFollowed(t *testing
 		a.mirror("reverse m --yes --from " + b.seeds())
 		a.expect("orders", "0:a 1:b")
 	})
+}
+
+func TestAGroupThatWasDeletedAfterASwitchDoesNotReturn(t *testing.T) {
+	for _, command := range []string{"promote m --yes", "failover m --yes --as-is"} {
+		t.Run(command, func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.pair()
+				a.commit("retired", "orders", 1)
+				b.expectOffset("retired", "orders", "1@-1")
+				b.mirror(command)
+				_, err := b.admin.DeleteGroup(w.ctx, "retired")
+				w.must(err)
+				a.commit("own", "orders", 2)
+				a.mirror("reverse m --yes --from " + b.seeds())
+				a.mirror("promote m --yes")
+				w.must(same([]string{a.offsetOf("retired", "orders"), a.offsetOf("own", "orders")}, "[none 2@-1]"))
+			})
+		})
+	}
 }

@@ -61,7 +61,7 @@ func TestFailoverReportsWhatIsLostAndReverseSavesIt(t *testing.T) {
 		w.must(open.EndTransaction(w.ctx, kgo.TryCommit))
 		a.write("orders", "lost")
 		for range 2 {
-			w.must(mentions(b.mirror("failover m --yes"), "from offset 2", "may be missing"))
+			w.must(mentions(b.mirror("failover m --yes --as-is --no-fence"), "from offset 2", "may be missing"))
 		}
 		b.write("orders", "d")
 		b.expect("orders", "0:a 1:b 3:c 5:d")
@@ -88,7 +88,7 @@ func TestAPromotionThatCannotEndLeavesTheSourceInCharge(t *testing.T) {
 
 		interrupted, cancel := context.WithTimeout(w.ctx, 3*time.Second)
 		defer cancel()
-		_, err := b.tryWithin(interrupted, "promote m --yes")
+		_, err := b.tryWithin(interrupted, "promote m --yes --no-catch-up")
 		w.must(mentions(err, "deadline"))
 		a.expectSealed("orders")
 		w.must(open.EndTransaction(w.ctx, kgo.TryCommit))
@@ -111,7 +111,7 @@ func TestTopicsAreMovedOneByOne(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.must(same(len(b.status().Topics), "1"))
 		b.mirror("pause m")
-		b.mirror("remove m --yes")
+		b.mirror("remove m --yes --as-is")
 		b.write("payments", "r")
 		b.expect("payments", "0:p 1:q 2:r")
 		w.must(mentions(b.mirror("status"), "no mirror"))
@@ -121,7 +121,7 @@ func TestTopicsAreMovedOneByOne(t *testing.T) {
 // TestAPromotionSurvivesAKillAtEachStep kills a cluster at the nth message to a replica of the topic or of the
 // metadata, for growing n, until the command ends before that message.
 func TestAPromotionSurvivesAKillAtEachStep(t *testing.T) {
-	for _, c := range []struct{ command, victim string }{{"promote", "a"}, {"promote", "b"}, {"failover", "b"}} {
+	for _, c := range []struct{ command, victim string }{{"promote", "a"}, {"promote", "b"}, {"failover --as-is", "b"}} {
 		t.Run(c.command+"/"+c.victim, func(t *testing.T) {
 			t.Parallel()
 			for step, killed := int32(1), true; killed; step++ {
@@ -152,7 +152,7 @@ func killAtStep(w *world, command, victim string, step int32) (killed bool) {
 	a.create("orders", 1)
 	a.write("orders", "a")
 	b.follow(a)
-	if command == "failover" {
+	if command != "promote" {
 		a.begin("first", "orders", "x")
 		a.begin("second", "orders", "y")
 	} else {
@@ -174,7 +174,7 @@ func killAtStep(w *world, command, victim string, step int32) (killed bool) {
 	<-ended
 	remaining.Store(0)
 	b.mirror(command + " m --yes")
-	if b.write("orders", "z"); command == "failover" {
+	if b.write("orders", "z"); command != "promote" {
 		b.expect("orders", "0:a 5:z")
 	} else {
 		b.expect("orders", "0:a 1:x 2:y 3:z")

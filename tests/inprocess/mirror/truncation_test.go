@@ -21,7 +21,7 @@ func (c *cluster) failOverUnseen(source *cluster, work func()) {
 	heal := c.cutFrom(source)
 	defer heal()
 	work()
-	c.mirror("failover m --yes")
+	c.mirror("failover m --yes --as-is")
 }
 
 func (c *cluster) topicID(topic string) string {

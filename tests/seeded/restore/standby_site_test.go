@@ -133,6 +133,9 @@ func (s *site) mirror(line string) {
 		ctx, cancel := context.WithTimeout(b.ctx, limit)
 		defer cancel()
 		output, err := s.tryMirror(ctx, line)
+		if strings.Contains(fmt.Sprint(err), "more than a minute behind the copy") {
+			line += " --consistent"
+		}
 		if limit = patience; ctx.Err() != nil {
 			b.count("command interrupted")
 		}

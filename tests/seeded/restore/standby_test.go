@@ -15,7 +15,7 @@ import (
 
 // standbyOutcomes occur many times in fullSeeds runs of the mirrored bank.
 var standbyOutcomes = []string{
-	"planned switch", "consistent failover", "plain failover", "drill", "consistent drill", "outage of hours",
+	"planned switch", "consistent failover", "failover as it is", "drill", "consistent drill", "outage of hours",
 	"group rewound", "former source reported", "former source fenced", "record saved", "command interrupted",
 	"a topic is truncated at the fork", "cluster of three", "node restarted",
 }
@@ -42,7 +42,7 @@ func (b *bank) runMirrored() {
 	east := b.site
 	b.standby = b.startSite(named("west", network))
 	b.locked(func() { b.site = east })
-	b.standby.mirror("add east --cuts --yes --from " + strings.Join(east.Addrs(), ","))
+	b.standby.mirror("add east --yes --from " + strings.Join(east.Addrs(), ","))
 	b.open()
 	finish := b.startPrograms()
 	for remaining := choose(b.random, 1, 1, 2); remaining > 0; remaining-- {
@@ -158,7 +158,7 @@ func (p *pair) loseTheStandby() {
 }
 
 func (p *pair) reverse() {
-	p.standby.mirror(fmt.Sprintf("reverse %s --cuts --yes --from %s", p.site.name, strings.Join(p.site.Addrs(), ",")))
+	p.standby.mirror(fmt.Sprintf("reverse %s --yes --from %s", p.site.name, strings.Join(p.site.Addrs(), ",")))
 }
 
 func (p *pair) switchAsPlanned() {
@@ -229,14 +229,14 @@ func (p *pair) failOver(consistent bool) {
 	if heal(); chance(p.random, 15) {
 		p.letHoursPass(p.standby)
 	}
-	fences := chance(p.random, 40)
-	if fences {
-		line += " --fence"
+	fences := chance(p.random, 60)
+	if !fences {
+		line += " --no-fence"
 	}
-	if consistent {
-		line += " --consistent"
+	if !consistent {
+		line += " --as-is"
 	}
-	p.count(map[bool]string{true: "consistent failover", false: "plain failover"}[consistent])
+	p.count(map[bool]string{true: "consistent failover", false: "failover as it is"}[consistent])
 	wait := p.standby.disturbFor(between(p.random, 0, 3*time.Second), false)
 	p.standby.mirror(line)
 	wait()

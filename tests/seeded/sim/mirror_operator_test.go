@@ -305,5 +305,10 @@ func (p *sitePair) failOver() {
 		p.source.cutOff(p.source.nodes, s.between(2*time.Second, 6*time.Second))
 		p.world.pass(s.between(0, 2*time.Second))
 	}
-	p.insist("the failover is stored", func() string { return p.standby.change(api.Change{Action: api.Failover}) })
+	request := api.Change{Action: api.Failover}
+	p.insist("the failover is stored", func() string {
+		obstacle := p.standby.change(request) // A simulated source gives no cuts, and may answer.
+		request.AsIs = request.AsIs || strings.Contains(obstacle, "--as-is")
+		return obstacle
+	})
 }

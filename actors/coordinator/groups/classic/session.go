@@ -89,6 +89,13 @@ func (g *Group) afterRemoval(now time.Time) {
 	}
 }
 
+// EndSessions lets the next Tick remove the members, except those that wait for a response.
+func (g *Group) EndSessions(now time.Time) {
+	for _, m := range g.members {
+		m.deadline = now
+	}
+}
+
 // Tick handles expired deadlines: silent members are removed, rebalances end.
 func (g *Group) Tick(now time.Time) {
 	maps.DeleteFunc(g.pending, func(_ string, deadline time.Time) bool { return !now.Before(deadline) })

@@ -133,6 +133,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onVacant(c, m)
 	case groupactor.Retired:
 		a.onRetired(c, m)
+	case groupactor.EndSessions:
+		a.onEndSessions(m)
 	case groupactor.Forget:
 		a.onForget(m)
 	case List:
@@ -169,6 +171,14 @@ func (a *Actor) onForget(m groupactor.Forget) {
 		m.SendTo(handle.address)
 	}
 	a.idle.post(m, func(_ string, idle *groupactor.Idle) bool { return idle.MayUse(m.Topics) })
+}
+
+// onEndSessions leaves out the idle groups, which have no members.
+func (a *Actor) onEndSessions(m groupactor.EndSessions) {
+	for _, handle := range a.inOrder() {
+		handle.changes++
+		handle.address.Tell(m)
+	}
 }
 
 func (a *Actor) onCleanup(c *kit.Context) {

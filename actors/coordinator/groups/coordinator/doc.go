@@ -11,6 +11,7 @@
 //	mailbox   batched: the writes of all groups in one turn become one record batch
 //	blocks    on disk while it reads the log, about a megabyte at a time
 //	receives  groupactor.Ask, groupactor.Write, groupactor.WakeAt, groupactor.Vacant, groupactor.Forget,
+//	          groupactor.EndSessions, which it passes on to the groups,
 //	          groupactor.Retired, List, group.Proposed, partition.Woken, coordinatorkit.Overdue, tick,
 //	          cleanup, sweep, ReadOn, followOn, heal
 //	sends     groupactor.Ask, groupactor.Tick, groupactor.Expire, groupactor.Forget, groupactor.Written,

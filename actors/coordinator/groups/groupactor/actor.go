@@ -81,6 +81,9 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.core.forget(m.Topics)
 		a.core.forgetShares(c.Now(), m.IDs)
 		a.proceed(c)
+	case EndSessions:
+		a.core.endSessions(c.Now(), m.Topics)
+		a.proceed(c)
 	case Written:
 		a.core.written(c.Now(), m)
 		a.proceed(c)

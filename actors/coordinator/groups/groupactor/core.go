@@ -2,6 +2,7 @@ package groupactor
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -255,6 +256,26 @@ func (c *core) tick(now time.Time) {
 	}
 	c.classic.Tick(now)
 	c.settle()
+}
+
+// endSessions removes the members of a group once all of its topics are sealed. They move to the standby
+// without leaving, and would keep the group from getting its offsets back after mirror reverse.
+func (c *core) endSessions(now time.Time, sealed []string) {
+	consumed, current := c.consumedTopics(), c.settings.Image()
+	isAmong := func(name string) bool { return slices.Contains(sealed, name) }
+	isOpen := func(name string) bool {
+		topic := current.Topic(name)
+		return topic != nil && !topic.Copy.Is(image.Sealed)
+	}
+	if c.ended() || !slices.ContainsFunc(consumed, isAmong) || slices.ContainsFunc(consumed, isOpen) {
+		return
+	}
+	if c.epochBased.group != nil {
+		c.epochBased.group.EndSessions(now)
+	} else {
+		c.classic.EndSessions(now)
+	}
+	c.tick(now)
 }
 
 // next returns the time of the next tick, or zero for none. If a tick is already scheduled, an epoch-based

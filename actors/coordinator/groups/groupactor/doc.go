@@ -9,7 +9,7 @@
 //	loses     a running rebalance and member ids without a join: members join again. Nothing that was answered
 //	mailbox   one by one
 //	blocks    never
-//	receives  Ask, ReadOffsets, Tick, Expire, Forget, Written, EndTransaction, Retire,
+//	receives  Ask, ReadOffsets, Tick, Expire, Forget, EndSessions, Written, EndTransaction, Retire,
 //	          expressions.Matched, follow, interbroker.Answered, askAgain, missed
 //	sends     coordinatorkit.Answered and OffsetsRead to callers; Write, WakeAt, Vacant, Retired to the
 //	          coordinator; expressions.Follow, expressions.Leave; interbroker.Ask

@@ -31,6 +31,7 @@ type epochGroup interface {
 	// wait for, or nil if this group type does not support the request. A rejected request writes nothing.
 	Answer(now time.Time, client classic.Client, body any, at topics) any
 	Tick(now time.Time, at topics)
+	EndSessions(now time.Time)  // lets the next Tick remove all members
 	Next() time.Time            // when Tick is next due; zero if never
 	NextNewDeadline() time.Time // earliest deadline set since the previous call; zero if none
 	Remove()                    // writes the tombstones of an empty group

@@ -132,6 +132,9 @@ func (m Tick) Refuse(error) { m.To.Tell(missed{}) }
 // Expire makes the group remove the offsets whose retention time has passed.
 type Expire struct{}
 
+// EndSessions says that a standby cluster has sealed some topics. If it is lost, the sessions time out.
+type EndSessions struct{ Topics []string }
+
 // Forget makes the group remove the offsets of topics that are gone.
 type Forget struct {
 	Topics []string

@@ -55,6 +55,13 @@ func (g *Group[M, P, A, R]) RenewSession(now time.Time, one P, timeout time.Dura
 	g.Timers(m.ID).Session = g.SetDeadline(now.Add(timeout))
 }
 
+// EndSessions lets the sessions of all members expire now.
+func (g *Group[M, P, A, R]) EndSessions(now time.Time) {
+	for _, id := range g.MemberIDs() {
+		g.Timers(id).Session = g.SetDeadline(now)
+	}
+}
+
 // WatchRevocation starts or cancels a member's rebalance timeout after a heartbeat. The timeout runs while
 // the member is awaited: it has to revoke something, or to acknowledge something before that can be revoked.
 func (g *Group[M, P, A, R]) WatchRevocation(now time.Time, before, after P, awaited bool) {

@@ -17,6 +17,7 @@ import (
 // The parts that image.Mirror.Without may name.
 const (
 	ACLs   = "acls"
+	Cuts   = "cuts"
 	Groups = "groups"
 	Users  = "users"
 )
@@ -26,6 +27,10 @@ const (
 	DefaultMaxLag = 30 * time.Second
 	// DefaultTimeout is how long a promotion may take.
 	DefaultTimeout = 2 * time.Minute
+	// DefaultReadOnlyFor is how long a promotion may keep its source read-only.
+	DefaultReadOnlyFor = 30 * time.Second
+	// MaxCutLag is how far a cut may be behind the copy for a failover to go back to it unasked.
+	MaxCutLag = time.Minute
 )
 
 // MaxLag returns how far a mirror may be behind.
@@ -43,12 +48,16 @@ func SelectionOf(mirror *image.Mirror) rules.Selection {
 	return rules.Select(append(slices.Clip(mirror.Topics), image.SchemasTopic), mirror.Except)
 }
 
-// Add tests a source from all nodes, and stores a mirror or replaces its settings. The response is a Plan.
+// Add tests a source from all nodes, and stores a mirror or changes its settings. The response is a Plan.
+// A setting with its zero value keeps the stored value, unless Reset has its name in JSON.
 type Add struct {
 	image.Mirror
 	// Adopt names the topics of this cluster that go on as copies. The caller has compared their records.
 	Adopt  []Adoption `json:"adopt,omitempty"`
 	DryRun bool       `json:"dry_run,omitempty"`
+	Reset  []string   `json:"reset,omitempty"`
+	// Confirm accepts Plan.Risks.
+	Confirm bool `json:"confirm,omitempty"`
 }
 
 // Adoption is a topic of this cluster as the caller has compared it with the source's.
@@ -70,6 +79,8 @@ type Plan struct {
 	Topics   []PlannedTopic `json:"topics"`
 	Notes    []string       `json:"notes"`
 	Refusals []string       `json:"refusals"` // If there are any, nothing is stored.
+	// Risks has a sentence for each change of a setting that may lose data or let somebody in.
+	Risks []string `json:"risks,omitempty"`
 }
 
 // The values of PlannedTopic.State.
@@ -121,7 +132,7 @@ const (
 	Seal Action = "seal"
 	// Check changes nothing in either cluster, and fails with what a promotion would wait for.
 	Check Action = "check"
-	// Freeze stops the topics for a consistent Failover, so that the records beyond the cut can be saved.
+	// Freeze stops the topics for a Failover, so that the records beyond the cut can be saved.
 	Freeze Action = "freeze"
 	// Discard ends a drill.
 	Discard Action = "discard"
@@ -137,22 +148,40 @@ type Change struct {
 	Rate    int64         `json:"rate,omitempty"`       // of Limit, in bytes per second; 0: no limit
 	DryRun  bool          `json:"dry_run,omitempty"`
 
-	// ReadOnlyFor is for Promote and Check; see image.Copy.ReadOnlyMillis.
-	ReadOnlyFor time.Duration `json:"read_only_for_ns,omitempty"`
-	Fence       bool          `json:"fence,omitempty"`    // of Failover; see image.Copy.Fences
-	Redirect    bool          `json:"redirect,omitempty"` // of Promote and Check; see image.Copy.Redirects
+	// The following fields are for Promote and Check; see those of image.Copy.
+	ReadOnlyFor      time.Duration `json:"read_only_for_ns,omitempty"` // 0: DefaultReadOnlyFor
+	NoCatchUp        bool          `json:"no_catch_up,omitempty"`      // The source is sealed at once.
+	Redirect         bool          `json:"redirect,omitempty"`
+	AllowStaleGroups bool          `json:"allow_stale_groups,omitempty"`
 
-	// The following fields are for Failover. Unless it is a drill, a consistent one names the cut of Freeze.
-	Drill      bool  `json:"drill,omitempty"`
-	Consistent bool  `json:"consistent,omitempty"`
-	CutAt      int64 `json:"cut_at,omitempty"` // in Unix milliseconds
+	// AsIs lets Failover and Remove open the topics as they are, whether or not the source answers.
+	AsIs bool `json:"as_is,omitempty"`
+
+	// The following fields are for Failover and Freeze.
+	Drill         bool `json:"drill,omitempty"`
+	Consistent    bool `json:"consistent,omitempty"`     // It goes back to a cut of any age, and fails without one.
+	AbandonSource bool `json:"abandon_source,omitempty"` // The source may answer.
+	Fence         bool `json:"fence,omitempty"`          // the default; see image.Copy.Fences
+	NoFence       bool `json:"no_fence,omitempty"`
+	// CutAt names the cut of Freeze, in Unix milliseconds, and says that the later records are saved.
+	CutAt int64 `json:"cut_at,omitempty"`
+}
+
+// ReadOnlyBudget returns the value for image.Copy.ReadOnlyMillis.
+func (c *Change) ReadOnlyBudget() time.Duration {
+	if c.NoCatchUp {
+		return 0
+	}
+	return cmp.Or(c.ReadOnlyFor, DefaultReadOnlyFor)
 }
 
 // Changed is the response to Change.
 type Changed struct {
 	Topics []string `json:"topics"` // that the change is about
 	Notes  []string `json:"notes,omitempty"`
-	// Cut is what a consistent failover goes back to. It is nil if no topic is left to go back.
+	// SourceGone says that the source was probed, and has not answered.
+	SourceGone bool `json:"source_gone,omitempty"`
+	// Cut is what a failover goes back to. It is nil if no topic goes back.
 	Cut *Cut `json:"cut,omitempty"`
 	// Discarded counts the offsets that Discard removes.
 	Discarded int64 `json:"discarded,omitempty"`
@@ -202,3 +231,6 @@ func AppendNote(notes []string, beginning string, names []string) []string {
 	}
 	return append(notes, beginning+Few(names)+".")
 }
+
+// SavedInfix is in the name of each topic to which a failover or mirror reverse saves records.
+const SavedInfix = "-unmirrored-"

@@ -2,6 +2,7 @@ package fetcher
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -124,6 +125,24 @@ func (a *Actor) onChecked(c *kit.Context, l *lane, cursors []*cursor, starts, en
 	if outdated {
 		c.Parent().Tell(Outdated{})
 	}
+}
+
+// failUnlessCompacted asks the source for the policy of a cursor's topic. If that compacts, the cursor tries
+// again until the config is copied.
+func (a *Actor) failUnlessCompacted(c *kit.Context, p *cursor, failure error) {
+	p.become(c, checking)
+	run, topic := p.run, &site.Topic{Name: p.place.Topic}
+	a.source.DescribeConfigs([]*site.Topic{topic})(c, func(c *kit.Context, err error) {
+		switch err = cmp.Or(err, topic.ConfigsErr); {
+		case p.run != run:
+		case err != nil:
+			a.retry(c, p, fmt.Errorf("the source does not tell whether it compacts the topic: %w", err))
+		case topic.IsCompacted():
+			a.retry(c, p, errors.New("the source compacts the topic now, and that config is not copied yet"))
+		default:
+			a.retry(c, p, fmt.Errorf("broker %s: %w", a.options.Broker, failure))
+		}
+	})
 }
 
 // deposedLeaderTime is how long a broker that was frozen may answer as the leader of a former epoch.

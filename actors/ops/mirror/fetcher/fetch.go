@@ -1,6 +1,7 @@
 package fetcher
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -159,6 +160,10 @@ func (a *Actor) take(c *kit.Context, p *cursor, fetched *kmsg.FetchResponseTopic
 		return
 	}
 	requests, err := p.tail.take(a.requests[:0], &r)
+	if doubt, is := errors.AsType[unlessCompacted](err); is {
+		a.failUnlessCompacted(c, p, doubt.error)
+		return
+	}
 	if err != nil {
 		a.retry(c, p, fmt.Errorf("broker %s: %w", a.options.Broker, err))
 		return

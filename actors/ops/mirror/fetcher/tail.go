@@ -18,6 +18,12 @@ type failure string
 
 func (f failure) Error() string { return string(f) }
 
+// unlessCompacted is a failure that does not hold if the source compacts the topic. The copy learns of that
+// config later than it fetches, for example when compaction was turned on during a pause.
+type unlessCompacted struct{ error }
+
+func (u unlessCompacted) Unwrap() error { return u.error }
+
 func fail(format string, values ...any) error {
 	return failure(fmt.Sprintf(format, values...) + "; " + partition.CopyAgain)
 }
@@ -105,12 +111,14 @@ func (t *tail) verify(b batch.Batch, compacted, isOld bool) error {
 	_, hasHorizon := b.DeleteHorizon()
 	sameRange := b.BaseOffset() == last.Base && b.NextOffset() == last.Next
 	within := sameRange || isOld && b.BaseOffset() >= last.Base && b.NextOffset() <= last.Next
-	switch {
-	case sameRange && b.CRC() == last.CRC:
-	case compacted && (b.Count() == 0 || b.BaseOffset() >= last.Next):
-	case compacted && within && (b.Count() < last.Count || hasHorizon):
+	looksCompacted := b.Count() == 0 || b.BaseOffset() >= last.Next ||
+		within && (b.Count() < last.Count || hasHorizon)
+	switch differs := fail("the source has other records than the copy at offset %d", last.Base); {
+	case sameRange && b.CRC() == last.CRC, compacted && looksCompacted:
+	case looksCompacted:
+		return unlessCompacted{differs}
 	default:
-		return fail("the source has other records than the copy at offset %d", last.Base)
+		return differs
 	}
 	t.unverified, t.filledFrom = false, last.Next
 	return nil

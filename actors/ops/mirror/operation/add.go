@@ -59,6 +59,8 @@ func validate(mirror *image.Mirror) error {
 		return errors.New("the name of a mirror has up to 64 letters, digits, '.', '_' and '-'")
 	case len(patterns) > maxPatterns:
 		return fmt.Errorf("a mirror takes %d names and patterns at most", maxPatterns)
+	case mirror.Cuts && !api.Copies(mirror, api.Cuts):
+		return errors.New("give either --cuts or --without cuts")
 	case mirror.Replicas < 0:
 		return errors.New("--replication-factor must be 1 or more")
 	case mirror.MaxLag != 0 && mirror.MaxLag < 2*api.CurrentWithin:
@@ -70,8 +72,8 @@ func validate(mirror *image.Mirror) error {
 		}
 	}
 	for _, part := range mirror.Without {
-		if !slices.Contains([]string{api.ACLs, api.Groups, api.Users}, part) {
-			return fmt.Errorf("--without takes acls, groups and users, and not %.80q", part)
+		if !slices.Contains([]string{api.ACLs, api.Cuts, api.Groups, api.Users}, part) {
+			return fmt.Errorf("--without takes acls, cuts, groups and users, and not %.80q", part)
 		}
 	}
 	return cmp.Or(validateRate(mirror.Rate), validateSource(mirror))
@@ -111,13 +113,14 @@ func (a *addition) refuse(format string, values ...any) {
 	a.plan.Refusals = append(a.plan.Refusals, fmt.Sprintf(format, values...))
 }
 
-// inherit takes over from a mirror of the same name what is its state, and not its settings.
+// inherit takes over from a mirror of the same name its state, and the settings that the request omits.
 func (a *addition) inherit(*kit.Context) error {
 	current, mirror := a.local.Image(), &a.plan.Mirror
 	before, found := image.FindMirror(current, mirror.Name)
 	mirror.Version, mirror.Cluster, mirror.Paused, mirror.Ended = before.Version, "", false, false
-	if a.plan.Replaces = found && !before.Ended; !a.plan.Replaces {
-		return nil
+	a.plan.Replaces = found && !before.Ended
+	if err := a.keepSettings(before); err != nil || !a.plan.Replaces {
+		return err
 	}
 	a.before, mirror.Cluster, mirror.Paused = before, before.Cluster, before.Paused
 	mirror.Except = slices.Clip(mirror.Except)
@@ -188,7 +191,7 @@ func (a *addition) planTopics(*kit.Context) error {
 	hasLineage := a.plan.Replaces
 	for _, source := range rules.Filter(a.probe.selected, func(t *site.Topic) bool { return t.Configs != nil }) {
 		planned := api.PlannedTopic{Name: source.Name, Partitions: len(source.Leaders), State: api.New}
-		planned.Compacted = strings.Contains(source.Configs.Effective["cleanup.policy"], "compact")
+		planned.Compacted = source.IsCompacted()
 		configs, err := syncer.CheckConfigs(a.local, source)
 		if err = cmp.Or(syncer.CheckSource(source, current.ClusterID()), err); err == nil {
 			err = a.compare(&planned, source, current.Topic(source.Name))
@@ -227,6 +230,9 @@ const maxRefusals = 20
 
 // store changes nothing unless every topic that is there already has an adoption that is up to date.
 func (a *addition) store(c *kit.Context, done steps.Done) {
+	if len(a.plan.Risks) > 0 && !a.request.Confirm && !a.request.DryRun {
+		a.refuse(`this needs "confirm": true. %s`, strings.Join(a.plan.Risks, " "))
+	}
 	if a.request.DryRun || len(a.plan.Refusals) > 0 {
 		done(c, nil)
 		return
@@ -278,7 +284,9 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 
 // returnOffsets lets the groups of a former source follow those of the cluster that has taken over.
 func (a *addition) returnOffsets(c *kit.Context, done steps.Done) {
-	returned := syncer.OffsetReturn{Diverged: map[string]bool{}}
+	returned := syncer.OffsetReturn{
+		Diverged: map[string]bool{}, Copied: a.probe.copied[a.local.Image().ClusterID()],
+	}
 	for _, topic := range a.plan.Topics {
 		if topic.State == api.Returns || topic.State == api.Diverged {
 			returned.Diverged[topic.Name] = topic.State == api.Diverged

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
@@ -21,7 +20,7 @@ import (
 // maxTimeout bounds how long a promotion may keep its source read-only.
 const maxTimeout = 24 * time.Hour
 
-// change is the work for api.Change. Only api.Check contacts the source.
+// change is the work for api.Change.
 type change struct {
 	*Actor
 	request api.Change
@@ -34,8 +33,8 @@ type change struct {
 func (w *change) run(c *kit.Context, done steps.Done) {
 	steps.InOrder(w.local.CatchUp, steps.Now(w.choose), func(c *kit.Context, done steps.Done) {
 		step, err := w.plan(c.Now())
-		checks := w.request.Consistent || w.request.Action == api.Discard // Their steps know of a dry run.
-		if err != nil || w.request.DryRun && !checks {
+		knowDryRuns := []api.Action{api.Failover, api.Freeze, api.Remove, api.Discard}
+		if err != nil || w.request.DryRun && !slices.Contains(knowDryRuns, w.request.Action) {
 			done(c, err)
 			return
 		}
@@ -94,24 +93,12 @@ func (w *change) checkNoDrill() error {
 	}
 	for _, topic := range topics {
 		if topic.Copy.InDrill() {
-			return fmt.Errorf("topic %s is in a drill; run mirror discard first, which needs no source", topic.Name)
+			whole := api.Change{Name: w.mirror.Name}
+			return fmt.Errorf("topic %s is in a drill; run mirror discard first, which needs no source: %s",
+				topic.Name, whole.Command(api.Discard))
 		}
 	}
 	return nil
-}
-
-func (w *change) failover() (steps.Step, error) {
-	open, err := w.release(image.Promoted), cmp.Or(w.checkNoDrill(), w.checkSchemasLast())
-	if w.request.Drill {
-		open, err = w.beginDrill(), w.checkDrill()
-	}
-	if !w.request.Consistent {
-		return open, err
-	}
-	if w.request.DryRun || w.request.Action == api.Freeze {
-		open = steps.InOrder()
-	}
-	return w.consistently(open), cmp.Or(err, w.checkOpenedAtCut())
 }
 
 func (w *change) plan(now time.Time) (steps.Step, error) {
@@ -119,8 +106,7 @@ func (w *change) plan(now time.Time) (steps.Step, error) {
 	if !w.isWhole() && (request.Action == api.Limit || request.Action == api.Remove) {
 		return nil, fmt.Errorf("%s is for the whole mirror, and takes no topics", request.Action)
 	}
-	if (request.Consistent || request.Drill) && request.Action != api.Failover && request.Action != api.Freeze ||
-		request.Action == api.Freeze && !request.Consistent {
+	if (request.Consistent || request.Drill) && request.Action != api.Failover && request.Action != api.Freeze {
 		return nil, errors.New("only a failover can be consistent or a drill")
 	}
 	switch request.Action {
@@ -143,8 +129,7 @@ func (w *change) plan(now time.Time) (steps.Step, error) {
 			return true
 		}), validateRate(request.Rate)
 	case api.Remove:
-		return steps.InOrder(w.release(image.Writable), syncer.Disown(w.local, request.Name),
-			w.local.Submit(controller.RemoveMirror(request.Name))), nil
+		return w.remove()
 	case api.Seal:
 		return w.seal()
 	}
@@ -168,12 +153,14 @@ func (w *change) checkSchemasLast() error {
 
 func (w *change) promote(now time.Time) (steps.Step, error) {
 	timeout := cmp.Or(w.request.Timeout, api.DefaultTimeout)
-	following := rules.Filter(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
+	following := w.following()
 	switch isPaused := func(t *image.Topic) bool { return t.Copy.Paused || w.mirror.Paused }; {
 	case timeout < time.Second || timeout > maxTimeout:
 		return nil, fmt.Errorf("--timeout must be from 1s to %v", maxTimeout)
 	case w.request.ReadOnlyFor != 0 && w.request.ReadOnlyFor < time.Second:
 		return nil, errors.New("--read-only-for must be 1s or more")
+	case w.request.ReadOnlyFor != 0 && w.request.NoCatchUp:
+		return nil, errors.New("--no-catch-up goes with --timeout, and not with --read-only-for")
 	case w.checkNoDrill() != nil:
 		return nil, w.checkNoDrill()
 	case slices.ContainsFunc(following, isPaused):
@@ -183,7 +170,7 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	}
 	// The syncer tells the topics of one promotion by their deadline, and waits until it sees all of them.
 	deadline := now.Add(timeout).UnixMilli()
-	readOnly := w.request.ReadOnlyFor.Milliseconds()
+	readOnly := w.request.ReadOnlyBudget().Milliseconds()
 	decided := syncer.Decided(w.local.Image(), w.mirror.Name)
 	for _, topic := range following {
 		isUnderWay := topic.Copy.Deadline > now.UnixMilli() || decided[topic.Copy.Deadline]
@@ -193,24 +180,23 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	}
 	return w.local.ChangeCopies(following, func(_ *image.Topic, state *image.Copy) bool {
 		isRepeated := state.Deadline == deadline && state.Together == len(following) &&
-			(w.request.ReadOnlyFor == 0 || state.ReadOnlyMillis == readOnly) &&
-			(state.Redirects || !w.request.Redirect)
+			(w.request.ReadOnlyFor == 0 && !w.request.NoCatchUp || state.ReadOnlyMillis == readOnly) &&
+			(state.Redirects || !w.request.Redirect) && (state.AllowsStaleGroups || !w.request.AllowStaleGroups)
 		if state.Phase == image.Following {
 			state.Phase, state.Attempt = image.Promoting, state.Version
 		} else if state.Phase != image.Promoting || isRepeated {
 			return false
 		}
 		state.Deadline, state.GivenUp, state.Together, state.ReadOnlyMillis = deadline, "", len(following), readOnly
-		state.Redirects, state.CutAt = w.request.Redirect, 0
+		state.Redirects, state.AllowsStaleGroups, state.CutAt = w.request.Redirect, w.request.AllowStaleGroups, 0
 		return true
 	}), w.checkSchemasLast()
 }
 
 // check is the step that fails with what a promotion would wait for.
 func (w *change) check(c *kit.Context, done steps.Done) {
-	following := rules.Filter(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
 	w.source = site.Open(c, w.options.Connector, w.mirror)
-	check := syncer.CheckPromotion(w.local, w.source, w.mirror, following, &w.request)
+	check := syncer.CheckPromotion(w.local, w.source, w.mirror, w.following(), &w.request)
 	steps.Catch(check, func(err error) error {
 		return fmt.Errorf("a promotion would wait: %w", site.Explain(err))
 	})(c, done)
@@ -235,12 +221,12 @@ func (w *change) release(phase image.CopyPhase) steps.Step {
 		topics := rules.Filter(image.MirroredTopics(w.local.Image(), w.mirror.Name), isChosen)
 		steps.InOrder(w.local.SkipSchemaIDs(topics, idgaps.ClusterSize),
 			w.local.ChangeCopies(topics, func(_ *image.Topic, state *image.Copy) bool {
-				isFenceNew := w.request.Fence && state.Deadline == 0 && !state.Fences // A promotion has sealed.
-				changes := state.Mirror == w.mirror.Name && (state.Phase != phase || isFenceNew)
+				changesFence := state.Deadline == 0 && state.Fences == w.request.NoFence // A promotion has sealed.
+				changes := state.Mirror == w.mirror.Name && (state.Phase != phase || changesFence)
 				*state = image.Copy{
 					Phase: phase, Version: state.Version, Mirror: state.Mirror, Cluster: state.Cluster,
-					Source: state.Source, LostBelow: state.LostBelow, Fences: w.request.Fence,
-					CutAt: cutAtOf(state, w.request.Consistent),
+					Source: state.Source, LostBelow: state.LostBelow, Fences: !w.request.NoFence,
+					CutAt: cutAtOf(state, !w.request.AsIs),
 				}
 				return changes
 			}))(c, done)

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request/cuts"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // A consistent failover takes the topics and the groups back to the stored cut, and then fails over as usual,
@@ -23,7 +24,7 @@ import (
 //	api.Freeze    stops the copying, and says where the logs end
 //	api.Failover  sets the offsets, truncates the logs, and makes the topics writable
 //
-// Each may be repeated. mirror resume, or a failover that is not consistent, gives the work up.
+// Each may be repeated. mirror resume, or a failover with api.Change.AsIs, gives the work up.
 
 // returnToCut is the work on the topics that still follow.
 type returnToCut struct {
@@ -44,10 +45,10 @@ func (w *change) newReturnToCut() (*returnToCut, error) {
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("the cut cannot be read: %w", err)
-	case cut == nil && !w.mirror.Cuts:
-		return nil, errors.New("the mirror was added without --cuts")
+	case cut == nil && !api.Copies(&w.mirror, api.Cuts):
+		return nil, errors.New("the mirror has --without cuts")
 	case cut == nil || len(cut.Topics) == 0:
-		return nil, errors.New("the mirror has none yet, and mirror status says why")
+		return nil, errors.New("the mirror has none, and mirror status says why")
 	}
 	r := &returnToCut{change: w, cut: cut}
 	for _, topic := range topics {
@@ -71,24 +72,70 @@ func (w *change) consistently(then steps.Step) steps.Step {
 	r, err := w.newReturnToCut()
 	switch {
 	case err != nil:
-		return steps.Fail(errNoCut(err))
+		return w.withoutCut(err, then)
 	case r == nil:
 		return then
 	}
 	plan := steps.InOrder(r.checkLogs, r.truncations.planExactly(), steps.Now(r.describe))
-	check := steps.InOrder(steps.Catch(plan, errNoCut), r.rewind.Check(w.local), steps.Now(r.checkBusy))
-	switch request := &w.request; {
-	case request.DryRun:
-		return check
-	case request.Action == api.Freeze:
-		return steps.InOrder(check, r.freezeAll, check)
-	case (!request.Drill || request.CutAt != 0) && request.CutAt != r.cut.At:
-		return steps.Fail(errors.New("the mirror has another cut by now; repeat the command"))
-	}
+	check := steps.InOrder(r.rewind.Check(w.local), steps.Now(r.checkBusy), steps.Now(r.checkSaved))
+	freeze := steps.InOrder(r.freezeAll, steps.Catch(plan, w.errNoCut), check)
 	// The groups go back first, so that an interruption leaves none of them ahead of its output.
 	rewind := steps.InOrder(r.rewind.Apply(w.local, false), steps.Now(r.checkBusy))
-	return steps.InOrder(check, r.freezeAll, check, rewind, r.truncations.each((*truncation).apply), rewind,
-		then)
+	work := steps.InOrder(freeze, rewind, r.truncations.each((*truncation).apply), rewind, then)
+	switch request := &w.request; {
+	case request.DryRun:
+		work = steps.InOrder()
+	case request.Action == api.Freeze:
+		work = freeze
+	case request.CutAt != 0 && request.CutAt != r.cut.At:
+		return steps.Fail(errors.New("the mirror has another cut by now; repeat the command"))
+	}
+	return func(c *kit.Context, done steps.Done) {
+		plan(c, func(c *kit.Context, err error) {
+			if err != nil {
+				w.withoutCut(err, then)(c, done)
+				return
+			}
+			steps.InOrder(steps.Now(r.checkLag), check, work)(c, done)
+		})
+	}
+}
+
+// laterOffsets returns how many offsets the plan removes, in words, or "" for none.
+func (r *returnToCut) laterOffsets() string {
+	var count int64
+	for _, t := range r.truncations {
+		for index, end := range t.logEnds {
+			count += int64(end - t.ends[index])
+		}
+	}
+	if count == 0 {
+		return ""
+	}
+	return show.Counted(count, "offset", "offsets")
+}
+
+// checkLag leaves the choice to the operator if the cut is so old that going back may be the greater loss.
+func (r *returnToCut) checkLag(*kit.Context) error {
+	isOverdue := image.MirroredAccess(r.local.Image())[cuts.OverdueKey(r.mirror.Name)] != ""
+	if !isOverdue || r.request.Consistent || r.isFrozenAtCut() || r.laterOffsets() == "" {
+		return nil
+	}
+	return fmt.Errorf("the newest cut, of %s, is more than a minute behind the copy. %s keeps each transaction "+
+		"whole, but moves the records of %s to other topics, and takes the groups back. %s keeps all records in "+
+		"place, but can split a transaction", r.changed.Cut.At.Format(time.RFC3339), r.command("--consistent"),
+		r.laterOffsets(), r.command("--as-is"))
+}
+
+// checkSaved refuses to remove records that the caller has not saved. After a drill the source has them.
+func (r *returnToCut) checkSaved(*kit.Context) error {
+	request := &r.request
+	if request.DryRun || request.Action == api.Freeze || request.Drill || request.CutAt != 0 ||
+		r.laterOffsets() == "" {
+		return nil
+	}
+	return r.offerAsIs(fmt.Errorf("the topics have %s beyond the cut, whose records only %s saves",
+		r.laterOffsets(), r.command()))
 }
 
 // checkOpenedAtCut refuses topics that a failover or a drill has opened as they were, since clients may have
@@ -109,11 +156,6 @@ func (w *change) checkOpenedAtCut() error {
 	}
 	return fmt.Errorf("an earlier failover has opened %s without --consistent, and an open topic cannot go "+
 		"back to a cut; name only topics that still follow", api.Few(names))
-}
-
-func errNoCut(err error) error {
-	return fmt.Errorf("there is no consistent cut to go back to: %w. Without --consistent, the topics are "+
-		"opened as they are", err)
 }
 
 // checkLogs is the step that fails if the logs lack something of the cut.
@@ -191,8 +233,8 @@ func (r *returnToCut) checkBusy(*kit.Context) error {
 	if busy := rules.Filter(r.rewind.Busy, func(name string) bool {
 		return slices.ContainsFunc(r.cut.Groups, func(group cuts.Group) bool { return string(group.Name) == name })
 	}); len(busy) > 0 {
-		return fmt.Errorf("these groups have members here, and cannot go back to the cut; stop them first: %s",
-			api.Few(busy))
+		return r.offerAsIs(fmt.Errorf("these groups have members here, and cannot go back to the cut; stop them "+
+			"first: %s", api.Few(busy)))
 	}
 	if len(r.rewind.Busy) > 0 {
 		r.changed.Notes = []string{"These groups have members here, and do not go back to the cut: " +

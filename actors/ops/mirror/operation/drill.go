@@ -24,7 +24,7 @@ import (
 
 // beginDrill returns the step that stores the offsets of the topics that follow, and makes those writable.
 func (w *change) beginDrill() steps.Step {
-	topics := rules.Filter(w.topics, func(t *image.Topic) bool { return t.Copy.Follows() })
+	topics := w.following()
 	groups, ends := site.Groups{}, site.Offsets{}
 	measure := repeat(steps.Together(w.local.Groups(groups), w.local.Measure(site.PlacesOf(topics...), ends)),
 		func(bool) error {

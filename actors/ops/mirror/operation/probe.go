@@ -193,9 +193,9 @@ func (p *probing) tryACLs(c *kit.Context, done steps.Done) {
 }
 
 func (p *probing) tryUsers(c *kit.Context, done steps.Done) {
-	// The response also tells a former source which of its ACLs were revoked since the switch.
+	// The response also tells a former source which of its ACLs and offsets were deleted since the switch.
 	copiesUsers := api.Copies(&p.mirror, api.Users)
-	if !copiesUsers && (!p.mirror.Reverses || !p.hasACLs) {
+	if !copiesUsers && !p.mirror.Reverses {
 		done(c, nil)
 		return
 	}
@@ -245,40 +245,26 @@ func (p *probing) tryGroups(c *kit.Context, done steps.Done) {
 
 // tryCuts asks only for the compaction of a topic that is in no cut, so that the source holds no commit.
 func (p *probing) tryCuts(c *kit.Context, done steps.Done) {
-	if !p.mirror.Cuts {
+	if !api.Copies(&p.mirror, api.Cuts) {
 		done(c, nil)
 		return
 	}
 	trial := cuts.Request{Topics: []string{image.SchemasTopic}, Compaction: true}
 	p.source.Cut(c, trial, func(c *kit.Context, _ *cuts.Cut, err error) {
-		if errors.Is(err, site.ErrCutDenied) || errors.Is(err, site.ErrNoCuts) {
+		if p.mirror.Cuts && (errors.Is(err, site.ErrCutDenied) || errors.Is(err, site.ErrNoCuts)) {
 			p.refuse("--cuts would get no cut: %v", err)
 		} else if err != nil {
-			p.note("The source takes no cut at the moment: %v.", err)
+			p.note("%s", syncer.NoCutNote(err))
 		}
 		done(c, nil)
 	})
 }
 
-// trySealing finds out whether a Chronik source would let a promotion make it read-only.
 func (p *probing) trySealing(c *kit.Context, done steps.Done) {
-	if len(p.selected) == 0 {
-		done(c, nil)
-		return
-	}
-	first, ends := p.selected[:1], site.Offsets{}
-	steps.InOrder(p.source.Measure(first, site.HighWatermark, ends), func(c *kit.Context, done steps.Done) {
-		if ends.Of(site.Place{Topic: first[0].Name}).Copy == nil {
-			done(c, nil)
-			return
+	syncer.TrySealing(c, p.source, p.selected, func(c *kit.Context, note string) {
+		if note != "" {
+			p.note("%s", note)
 		}
-		seal := map[string]image.Copy{first[0].Name: {Phase: image.Sealed}}
-		p.source.SetCopies(seal, true)(c, func(c *kit.Context, err error) {
-			if syncer.IsDenied(err) {
-				p.note("For mirror promote, the mirror's user needs AlterConfigs on the topics and ClusterAction at " +
-					"the source. It can follow and fail over without them.")
-			}
-			done(c, nil)
-		})
-	})(c, done)
+		done(c, nil)
+	})
 }

@@ -237,7 +237,7 @@ func interruptions(topics []*image.Topic) (notes []string) {
 		}
 	}
 	note("These topics are in a drill, and are not copied until mirror discard: %s.", (*image.Copy).InDrill)
-	note("A consistent failover has stopped %s. Repeat it, or give it up with mirror resume.",
+	note("A failover has stopped %s. Repeat it, or give it up with mirror resume.",
 		func(state *image.Copy) bool { return state.Frozen && !state.Discards })
 	return notes
 }

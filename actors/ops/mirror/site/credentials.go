@@ -2,6 +2,7 @@ package site
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -16,6 +17,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/chronik-go/chronik/internal/textfile"
+	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
 
 // credential is a table of the file mirror.credentials_file. No error quotes its secrets.
@@ -28,6 +30,11 @@ type credential struct {
 	CA   string `toml:"ca"`
 	Cert string `toml:"cert"`
 	Key  string `toml:"key"`
+	// Identification has the name of Kafka's setting. TOML takes that for nested tables unless it is quoted.
+	Identification *string `toml:"ssl.endpoint.identification.algorithm"`
+	SSL            struct {
+		Endpoint struct{ Identification struct{ Algorithm *string } }
+	}
 
 	Mechanism    string `toml:"mechanism"`
 	User         string `toml:"user"`
@@ -97,6 +104,10 @@ func (c *credential) complete(folder string) error {
 		}
 	}
 	c.TLS, c.User = c.TLS || c.CA != "" || c.Cert != "", strings.TrimSpace(c.User)
+	c.Identification = cmp.Or(c.Identification, c.SSL.Endpoint.Identification.Algorithm, new("https"))
+	if err := tlspolicy.SetEndpointIdentification(tlspolicy.New(), *c.Identification); err != nil {
+		return fmt.Errorf("ssl.endpoint.identification.algorithm %w", err)
+	}
 	c.Mechanism = strings.ToUpper(strings.TrimSpace(c.Mechanism))
 	if c.PasswordFile != "" {
 		text, err := os.ReadFile(c.PasswordFile)

@@ -3,11 +3,14 @@ package site
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509/pkix"
+	"fmt"
 	"net"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
@@ -97,4 +100,49 @@ func TestTLSChecksTheNameAndShowsTheCertificate(t *testing.T) {
 		}
 		_ = socket.Close()
 	}
+}
+
+func TestACertificateWithOnlyACommonNameNeedsAnEmptyIdentificationAlgorithm(t *testing.T) {
+	const key = "ssl.endpoint.identification.algorithm"
+	folder, trusted := t.TempDir(), authority.New(t, "trusted")
+	authority.File(t, folder, "ca.pem", trusted.PEM())
+	for _, c := range []struct {
+		line   string
+		signer *authority.Authority
+		want   string
+	}{
+		{"", trusted, "Common Name"}, {key + " = 'HTTPS'", trusted, "Common Name"}, {key + " = ''", trusted, "<nil>"},
+		{`"` + key + `" = "none"`, trusted, "<nil>"}, {key + " = ''", authority.New(t, "other"), "unknown authority"},
+		{key + " = 'off'", trusted, "neither https"},
+	} {
+		found, err := load(t, folder, "[site]\nhosts = ['kafka']\nca = 'ca.pem'\n"+c.line)
+		if err == nil {
+			err = handshake(t, found, c.signer.Issue(authority.Wish{Subject: pkix.Name{CommonName: "kafka"}}).TLS(t))
+		}
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%q: got %v, want %q", c.line, err, c.want)
+		}
+	}
+}
+
+// handshake connects to a broker named kafka. A net.Pipe would block the alert of a client that refuses it.
+func handshake(t *testing.T, found *credential, certificate tls.Certificate) error {
+	network := memnet.New()
+	listener, err := network.Listen(t.Context(), "tcp", "kafka:9093")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		if socket, err := listener.Accept(); err == nil {
+			_ = tls.Server(socket, &tls.Config{Certificates: []tls.Certificate{certificate}}).Handshake() // The client tells.
+		}
+	}()
+	socket, err := network.DialContext(t.Context(), "tcp", "kafka:9093")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
+	_, err = found.encrypt(t.Context(), socket, "kafka:9093")
+	return err
 }

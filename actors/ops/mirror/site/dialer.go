@@ -102,7 +102,7 @@ func (c *credential) tlsSettings(address string) (settings *tls.Config, err erro
 		}
 		settings.Certificates = []tls.Certificate{pair}
 	}
-	return settings, nil
+	return settings, tlspolicy.SetEndpointIdentification(settings, *c.Identification)
 }
 
 // mechanism returns nil if the credential has no SASL login.

@@ -144,8 +144,8 @@ func PlacesOf(topics ...*image.Topic) (places []Place) {
 	return places
 }
 
-// Measure returns the step that puts the high watermarks of partitions into found. It never fails.
-func (l Local) Measure(places []Place, found Offsets) steps.Step {
+// byLeader returns partitions of this cluster by the node that leads them, which is below 0 for none.
+func (l Local) byLeader(places []Place) map[int32][]Place {
 	current, led := l.Image(), map[int32][]Place{}
 	for _, place := range places {
 		topic, leader := current.Topic(place.Topic), partition.NoLeader
@@ -154,6 +154,12 @@ func (l Local) Measure(places []Place, found Offsets) steps.Step {
 		}
 		led[leader] = append(led[leader], place)
 	}
+	return led
+}
+
+// Measure returns the step that puts the high watermarks of partitions into found. It never fails.
+func (l Local) Measure(places []Place, found Offsets) steps.Step {
+	led := l.byLeader(places)
 	nodes := slices.Sorted(maps.Keys(led))
 	return steps.Each(nodes, Parallel, func(c *kit.Context, node int32, done steps.Done) {
 		request := ListOffsets(led[node], HighWatermark, nil)

@@ -115,6 +115,11 @@ func (t *Topic) IDText() string {
 	return t.ID.String()
 }
 
+// IsCompacted reports whether the source compacts a topic whose configs are known.
+func (t *Topic) IsCompacted() bool {
+	return strings.Contains(t.Configs.Effective["cleanup.policy"], "compact")
+}
+
 // CheckOriginalOf returns why the topic, which is nil if the source lacks it, cannot be followed by a copy.
 // Without a state, any topic of that name will do.
 func (t *Topic) CheckOriginalOf(state *image.Copy) error {

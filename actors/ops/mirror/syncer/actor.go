@@ -64,6 +64,8 @@ type Actor struct {
 
 	groupConfigsDue  time.Time
 	groupConfigsNote string
+	sealingDue       time.Time
+	sealingNote      string
 
 	cuts          cutKeeper
 	hasRedirected bool // The source has been told to send its clients away.

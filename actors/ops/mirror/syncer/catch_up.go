@@ -20,7 +20,7 @@ import (
 // offsets cannot be copied. For example, the source has deleted one topic of a hundred. That copy can never
 // be complete, so a seal would stop the producers of all the others in vain.
 //
-// An operator may give the seal a budget. Then the source also stays writable until
+// The seal has a budget, unless an operator has waived it. With one, the source also stays writable until
 //
 //   - the transactions that were open at some measurement have ended, so none of them is abandoned;
 //   - the copy has needed at most a quarter of the budget to reach the ends of some measurement.
@@ -84,6 +84,17 @@ func (r *round) partProblem() string {
 	return ""
 }
 
+// staleGroups says which groups a promotion of a topic would leave with older offsets than the source has, or
+// returns "". A coordinator takes no offsets for a group with members, even if those are dead.
+func (r *round) staleGroups(topic *image.Topic, allowed bool) string {
+	if allowed || len(r.stale[topic.Name]) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("these groups lack the source's offsets of %s while they have members here: %s; stop "+
+		"those and let their sessions end, or see --allow-stale-groups", topic.Name,
+		api.Few(slices.Compact(slices.Clone(r.stale[topic.Name]))))
+}
+
 func uncommittedText(group string, place site.Place) string {
 	return fmt.Sprintf("group %s has an offset of %s in an open transaction at the source", group, place)
 }
@@ -93,6 +104,8 @@ type catchUp struct {
 	budget    time.Duration // for which the source may be read-only; 0: until the deadline
 	redirects bool          // The source is to send its clients away afterwards.
 	sealedAt  time.Time     // zero while the source is writable
+
+	allowsStaleGroups bool
 
 	opened      site.Offsets          // the source's ends, below which all transactions have to end
 	uncommitted map[site.Place]string // the offsets that have been in a transaction in each round since then
@@ -113,7 +126,8 @@ func (u *catchUp) isOverBudget(now time.Time) bool {
 // waitsFor returns why the source has to stay writable, or "".
 func (u *catchUp) waitsFor(r *round, now time.Time, topics []*image.Topic, m measurement) string {
 	for _, topic := range topics {
-		if fault := cmp.Or(r.faultOf(topic, m), r.partProblem()); fault != "" {
+		fault := cmp.Or(r.faultOf(topic, m), r.partProblem(), r.staleGroups(topic, u.allowsStaleGroups))
+		if fault != "" {
 			u.forgetMeasurements()
 			return fault
 		}
@@ -191,7 +205,7 @@ func (r *round) sealCaughtUp(c *kit.Context, m measurement, done steps.Done) {
 	for deadline, topics := range kit.InOrder(promotions) {
 		u := cmp.Or(before[deadline], new(catchUp))
 		u.budget, r.catchUps[deadline] = time.Duration(topics[0].Copy.ReadOnlyMillis)*time.Millisecond, u
-		u.redirects = topics[0].Copy.Redirects
+		u.redirects, u.allowsStaleGroups = topics[0].Copy.Redirects, topics[0].Copy.AllowsStaleGroups
 		if u.sealedAt.IsZero() && slices.ContainsFunc(site.PlacesOf(topics...), isSealed) {
 			u.sealedAt = c.Now()
 		}
@@ -212,9 +226,9 @@ func CheckPromotion(local site.Local, source site.Source, mirror image.Mirror, t
 	request *api.Change,
 ) steps.Step {
 	const maxWatch = 10 * time.Second
-	budget := request.ReadOnlyFor
-	r := &round{Actor: &Actor{local: local, source: source}, mirror: mirror}
-	u := &catchUp{budget: budget, redirects: request.Redirect}
+	budget := request.ReadOnlyBudget()
+	r := &round{Actor: &Actor{local: local, source: source}, mirror: mirror, following: topics}
+	u := &catchUp{budget: budget, redirects: request.Redirect, allowsStaleGroups: request.AllowStaleGroups}
 	var watch steps.Step
 	watch = func(c *kit.Context, done steps.Done) {
 		m, measure := r.measure(topics)
@@ -230,7 +244,11 @@ func CheckPromotion(local site.Local, source site.Source, mirror image.Mirror, t
 		})
 	}
 	return steps.InOrder(r.maybeSurvey, func(c *kit.Context, done steps.Done) {
-		r.describeOthers(u.redirects)(c, done)
+		compare := steps.InOrder()
+		if api.Copies(&mirror, api.Groups) && !u.allowsStaleGroups {
+			_, compare = r.compareGroups()
+		}
+		steps.InOrder(r.describeOthers(u.redirects), compare)(c, done)
 	}, steps.Now(func(c *kit.Context) error {
 		r.began = c.Now()
 		return nil

@@ -48,7 +48,7 @@ type cutKeeper struct {
 func (r *round) syncCuts(c *kit.Context, done steps.Done) {
 	k, current := &r.cuts, r.local.Image()
 	topics := image.MirroredTopics(current, r.mirror.Name)
-	isWanted := r.mirror.Cuts && !r.mirror.Ended
+	isWanted := api.Copies(&r.mirror, api.Cuts) && !r.mirror.Ended
 	isStored := image.MirroredAccess(current)[cuts.Key(r.mirror.Name)] != ""
 	isFrozenAtCut := func(t *image.Topic) bool { return t.Copy.CutAt != 0 && t.Copy.Frozen }
 	isDue := k.pending != nil || k.due.Sub(c.Now()) <= 0 || k.due.Sub(c.Now()) > time.Hour
@@ -71,9 +71,41 @@ func (r *round) syncCuts(c *kit.Context, done steps.Done) {
 			}
 		})
 	}
+	done(c, nil)
+}
+
+// noteCuts says why there is no new cut, once that is more than a hiccup. The first round looks a few times
+// for the source's answer, so that no status lacks a refusal.
+func (r *round) noteCuts(c *kit.Context, looks int, done steps.Done) {
+	k := &r.cuts
+	if r.rounds == 1 && k.busy && k.pending == nil && looks > 1 {
+		c.After(lookPause, kafkaclient.Continuation(func(c *kit.Context) { r.noteCuts(c, looks-1, done) }))
+		return
+	}
 	isLate := k.rounds > 2*int(api.CurrentWithin/roundPause) || isRefusal(k.problem)
-	if isWanted && k.problem != nil && isLate {
-		r.notes = append(r.notes, fmt.Sprintf("There is no new cut for failover --consistent: %v.", k.problem))
+	if api.Copies(&r.mirror, api.Cuts) && !r.mirror.Ended && k.problem != nil && isLate {
+		r.notes = append(r.notes, NoCutNote(k.problem))
+	}
+	done(c, nil)
+}
+
+// NoCutNote is the note for the reason why a source gives no cut.
+func NoCutNote(err error) string {
+	return fmt.Sprintf("There is no new cut, which a failover needs to keep transactions whole: %v.", err)
+}
+
+// markOverdueCut is the step, in a round that has reached the source, that stores that the cut is old. Its
+// own time does not tell a failover that, since the cut of an idle source stays true without a write.
+func (r *round) markOverdueCut(c *kit.Context, done steps.Done) {
+	isOld := func(at time.Time) bool { return c.Now().Sub(at).Abs() > api.MaxCutLag }
+	if isOld(r.cuts.confirmed) {
+		stored := image.MirroredAccess(r.local.Image())[cuts.Key(r.mirror.Name)]
+		cut, _ := cuts.Decode(stored) // A failover cannot read it either, and says so.
+		if cut != nil && isOld(time.UnixMilli(cut.At)) {
+			mark := Store(r.local, cuts.OverdueKey(r.mirror.Name), "true")
+			mark(c, func(c *kit.Context, _ error) { done(c, nil) }) // After an error the next round repeats it.
+			return
+		}
 	}
 	done(c, nil)
 }
@@ -83,7 +115,7 @@ func isRefusal(err error) bool {
 }
 
 // ForgetCut returns the step after which a mirror has no stored cut.
-func ForgetCut(local site.Local, mirror string) steps.Step { return Store(local, cuts.Key(mirror), "") }
+func ForgetCut(local site.Local, mirror string) steps.Step { return forgetAll(local, cuts.Key(mirror)) }
 
 // ForgetDrill returns the step after which a mirror has no stored offsets from before a drill.
 func ForgetDrill(local site.Local, mirror string) steps.Step {
@@ -252,7 +284,8 @@ func (r *round) storeCut(topics []*image.Topic, ends site.Offsets) steps.Step {
 			done(c, err)
 			return
 		}
-		Store(r.local, cuts.Key(r.mirror.Name), value)(c, func(c *kit.Context, err error) {
+		store, unmark := Store(r.local, cuts.Key(r.mirror.Name), value), cuts.OverdueKey(r.mirror.Name)
+		steps.InOrder(store, Store(r.local, unmark, ""))(c, func(c *kit.Context, err error) {
 			if err == nil {
 				pause := max(time.Duration(len(ends))*cutPausePerPartition,
 					time.Duration(len(value))*time.Second/cutBytesPerSecond)

@@ -57,7 +57,7 @@ func (r *round) reportGrowth(c *kit.Context, topic *image.Topic, ends site.Offse
 }
 
 // watchFailedOver reports the topics of which a writable former source has records beyond the fork, and seals
-// those that an operator has asked to fence. A source that is gone is no problem.
+// those whose failover fences it. A source that is gone is no problem.
 func (r *round) watchFailedOver(c *kit.Context, done steps.Done) {
 	watched := rules.Filter(r.promoted, func(t *image.Topic) bool { return t.Copy.Deadline == 0 })
 	if len(watched) == 0 || planted.IgnoreFormerSource {
@@ -82,6 +82,10 @@ func (r *round) reportAndFence(c *kit.Context, topics []*image.Topic, there, her
 ) {
 	cluster, seals := r.local.Image().ClusterID(), map[string]image.Copy{}
 	var grown, unfenced []string
+	var reserved *image.TopicPatterns
+	if r.mirror.Ended {
+		reserved = r.reserved(topics)
+	}
 	for _, topic := range topics {
 		isOpen, hasGrown, isChronik := false, false, false
 		for _, place := range site.PlacesOf(topic) {
@@ -93,7 +97,8 @@ func (r *round) reportAndFence(c *kit.Context, topics []*image.Topic, there, her
 		switch source := r.survey.Topics[topic.Name]; {
 		case isOpen && topic.Copy.Fences && isChronik && source.ConfigsErr == nil &&
 			(source.Copy == nil || source.Copy.Is(image.Promoted)):
-			seals[topic.Name], unfenced = sealOf(source, cluster, topic.Copy.Version), append(unfenced, topic.Name)
+			seals[topic.Name] = sealOf(source, cluster, topic.Copy.Version, reserved)
+			unfenced = append(unfenced, topic.Name)
 		case hasGrown:
 			grown = append(grown, topic.Name)
 		}

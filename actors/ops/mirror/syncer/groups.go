@@ -51,7 +51,21 @@ type groupSync struct {
 
 // syncGroups copies the offsets and the configs of groups.
 func (r *round) syncGroups(c *kit.Context, done steps.Done) {
+	g, compare := r.compareGroups()
+	steps.InOrder(
+		compare, g.holdBack,
+		func(c *kit.Context, done steps.Done) { steps.Each(g.changes, site.Parallel, g.apply)(c, done) },
+		g.syncGroupConfigs,
+	)(c, func(c *kit.Context, err error) {
+		r.sourceHasGroups = r.sourceHasGroups || len(g.there) > 0
+		done(c, cmp.Or(err, g.failure))
+	})
+}
+
+// compareGroups returns a comparison, and the step that fills it in without changing anything.
+func (r *round) compareGroups() (*groupSync, steps.Step) {
 	g := &groupSync{round: r, mirrored: map[string]*image.Topic{}, there: site.Groups{}, here: site.Groups{}}
+	r.uncommitted, r.stale = map[site.Place]string{}, map[string][]string{}
 	for _, source := range r.sourcesOf(r.following) {
 		if topic := r.local.Image().Topic(source.Name); topic != nil && topic.Copy.Follows() {
 			g.mirrored[topic.Name] = topic
@@ -68,16 +82,11 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 	if len(r.promoting) > 0 { // No later round copies a group that this list lacks.
 		list = r.source.ListAll(r.sourceHasGroups, g.there)
 	}
-	steps.InOrder(
+	return g, steps.InOrder(
 		r.local.Groups(g.here), steps.Catch(list, g.tolerate), g.findUnlisted,
 		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there, len(r.promoting) > 0)(c, done) },
-		steps.Now(g.plan), g.holdBack,
-		func(c *kit.Context, done steps.Done) { steps.Each(g.changes, site.Parallel, g.apply)(c, done) },
-		g.syncGroupConfigs,
-	)(c, func(c *kit.Context, err error) {
-		r.sourceHasGroups = r.sourceHasGroups || len(g.there) > 0
-		done(c, cmp.Or(err, g.failure))
-	})
+		steps.Now(g.plan),
+	)
 }
 
 // tolerate keeps the first failure for the end of the round, and lets the work go on.
@@ -128,6 +137,9 @@ func (g *groupSync) plan(*kit.Context) error {
 		case len(change.commit)+len(change.remove) == 0:
 		case local.HasMembers || local.Share != source.Share:
 			active = append(active, name)
+			for _, place := range slices.AppendSeq(change.remove, maps.Keys(change.commit)) {
+				g.stale[place.Topic] = append(g.stale[place.Topic], name)
+			}
 		default:
 			g.changes = append(g.changes, change)
 		}

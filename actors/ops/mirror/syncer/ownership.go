@@ -22,6 +22,7 @@ import (
 //	MIRROR/acl/DIGEST     "copied", or "shared" if the ACL was found in both clusters
 //	MIRROR/login/DIGEST   the digest of the value that was copied; during a change, of the old and the new one
 //	MIRROR/group/DIGEST   the digests of the last two values of a group's config
+//	MIRROR/offsets/DIGEST "copied", for a group that had offsets of a topic at its switch
 //
 // Package cuts has further records.
 const (

@@ -123,7 +123,8 @@ func (r *round) finishReady(c *kit.Context, m measurement, done steps.Done) {
 	}
 	r.ending = true
 	// The source's registry may have left a gap that it has not used yet, or go on if it is not sealed.
-	steps.InOrder(r.local.ChangeCopies(ready, promote), r.local.SkipSchemaIDs(schemas, idgaps.ClusterSize),
+	steps.InOrder(RememberGroups(r.local, ready), r.local.ChangeCopies(ready, promote),
+		r.local.SkipSchemaIDs(schemas, idgaps.ClusterSize),
 		r.local.ChangeCopies(schemas, promote))(c, func(c *kit.Context, err error) {
 		r.ending = false
 		done(c, err)
@@ -132,7 +133,7 @@ func (r *round) finishReady(c *kit.Context, m measurement, done steps.Done) {
 
 // lastObstacle returns what still keeps a topic whose copy is complete from being promoted.
 func (r *round) lastObstacle(c *kit.Context, topic *image.Topic, now measured, again bool) string {
-	switch problem := r.partProblem(); {
+	switch problem := cmp.Or(r.partProblem(), r.staleGroups(topic, topic.Copy.AllowsStaleGroups)); {
 	case problem != "":
 		return problem
 	case !now.sealed && c.Now().Sub(now.since) < quietTime:

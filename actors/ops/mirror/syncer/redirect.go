@@ -81,7 +81,7 @@ func (r *round) redirect(c *kit.Context, done steps.Done) {
 					err = fmt.Errorf("topic %s: %w", source.Name, source.ConfigsErr)
 				} else if seal.Is(image.Sealed) && seal.Cluster == current.ClusterID() && seal.Attempt == attempt &&
 					!seal.Redirects && !seal.Frozen {
-					state := sealOf(source, seal.Cluster, attempt)
+					state := sealOf(source, seal.Cluster, attempt, seal.Reserved)
 					state.Redirects = true
 					states[source.Name] = state
 				}

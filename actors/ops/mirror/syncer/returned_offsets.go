@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 )
@@ -21,11 +22,43 @@ const (
 	returnPause    = 200 * time.Millisecond
 )
 
+// RememberGroups returns the step that records which groups have offsets of topics that are about to become
+// writable. Their former source can then tell a group that was deleted here from one that began there later.
+func RememberGroups(local site.Local, topics []*image.Topic) steps.Step {
+	mirrors := map[string]string{}
+	for _, topic := range topics {
+		mirrors[topic.Name] = topic.Copy.Mirror
+	}
+	return func(c *kit.Context, done steps.Done) {
+		if len(topics) == 0 {
+			done(c, nil)
+			return
+		}
+		here, known := site.Groups{}, ownership{}
+		steps.InOrder(local.Groups(here), func(c *kit.Context, done steps.Done) {
+			for name, group := range here {
+				for place := range group.Offsets {
+					if mirror := mirrors[place.Topic]; mirror != "" {
+						known[mirror+"/"+offsetsRecord(name, place.Topic)] = "copied"
+					}
+				}
+			}
+			known.save(local)(c, done)
+		})(c, done)
+	}
+}
+
+func offsetsRecord(group, topic string) string {
+	return image.CopiedOffsetsKind + "/" + digest([][]byte{[]byte(group), []byte(topic)})
+}
+
 // OffsetReturn hands the offsets of a former source to its mirror, for the groups that have no members here.
 type OffsetReturn struct {
 	// Diverged has an entry for each adopted topic. A topic that has diverged keeps no offset that the source
-	// lacks. Any other one keeps those of the groups that the source does not know.
+	// lacks. Any other one keeps those of the groups that the source has never known.
 	Diverged map[string]bool
+	// Copied is from image.ExportedLogins, and sorted.
+	Copied []string
 	// Kept are the groups that keep offsets which the source lacks. Apply sets it.
 	Kept []string
 
@@ -77,7 +110,7 @@ func (o *OffsetReturn) plan(here site.Groups) (changes []groupChange) {
 			}
 			_, isThere := source.Offsets[place]
 			switch hasStray = hasStray || !isThere; {
-			case !hasDiverged && len(source.Offsets) == 0:
+			case !hasDiverged && len(source.Offsets) == 0 && !has(o.Copied, offsetsRecord(name, place.Topic)):
 			case !group.Share:
 				own.Epoch = records.MirroredEpoch
 				change.commit[place] = own

@@ -29,7 +29,8 @@ type round struct {
 	created bool // a topic
 	// uncommitted has a group for each partition with an offset in an open transaction, during a promotion.
 	uncommitted  map[site.Place]string
-	holdsOffsets bool // Some offsets wait for records; see held_offsets.go.
+	stale        map[string][]string // by topic, the groups whose members keep them from getting its offsets
+	holdsOffsets bool                // Some offsets wait for records; see held_offsets.go.
 
 	parts    map[string]progress.Outcome
 	topics   map[string]string
@@ -60,7 +61,6 @@ func (r *round) onlyWatches() bool { return r.mirror.Ended && len(r.following) =
 
 func (r *round) run(c *kit.Context, done steps.Done) {
 	r.parts, r.topics = map[string]progress.Outcome{}, map[string]string{}
-	r.uncommitted = map[site.Place]string{}
 	maps.Copy(r.parts, r.status.Parts)
 	if r.onlyWatches() {
 		for _, part := range parts {
@@ -83,7 +83,8 @@ func (r *round) run(c *kit.Context, done steps.Done) {
 		}
 		steps.InOrder(
 			r.part(api.ACLs, r.syncACLs), r.part(api.Users, r.syncLogins), r.part(api.Topics, r.syncTopics),
-			r.part(api.Groups, r.syncGroups), r.promote, r.redirect, r.exceptPromoted, r.syncCuts,
+			r.part(api.Groups, r.syncGroups), r.promote, r.redirect, r.exceptPromoted, r.markOverdueCut, r.syncCuts,
+			r.noteSealing, func(c *kit.Context, done steps.Done) { r.noteCuts(c, maxLooks, done) },
 			r.watchPromoted, r.watchFailedOver,
 		)(c, done)
 	})

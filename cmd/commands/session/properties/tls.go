@@ -33,27 +33,12 @@ func (f *File) tlsConfig() (settings *tls.Config, err error) {
 	if settings.Certificates, err = f.clientCertificates(); err != nil {
 		return nil, err
 	}
-	switch name, algorithm := f.Lookup("ssl.endpoint.identification.algorithm"); {
-	case name == "" || strings.EqualFold(algorithm, "https"):
-	case algorithm == "" || strings.EqualFold(algorithm, "none"):
-		AcceptAnyHost(settings)
-	default:
-		return nil, errors.New(name + " is neither https, none nor empty")
+	if name, algorithm := f.Lookup("ssl.endpoint.identification.algorithm"); name != "" {
+		if err := tlspolicy.SetEndpointIdentification(settings, algorithm); err != nil {
+			return nil, fmt.Errorf("%s %w", name, err)
+		}
 	}
 	return settings, nil
-}
-
-// AcceptAnyHost makes settings verify the server's chain against their RootCAs, but not its host name.
-func AcceptAnyHost(settings *tls.Config) {
-	settings.InsecureSkipVerify = true
-	settings.VerifyConnection = func(state tls.ConnectionState) error {
-		options := x509.VerifyOptions{Roots: settings.RootCAs, Intermediates: x509.NewCertPool()}
-		for _, one := range state.PeerCertificates[1:] {
-			options.Intermediates.AddCert(one)
-		}
-		_, err := state.PeerCertificates[0].Verify(options)
-		return err
-	}
 }
 
 func (f *File) tlsVersions() (lowest, highest uint16, err error) {

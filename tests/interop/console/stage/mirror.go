@@ -73,7 +73,7 @@ func (s Standby) Follow(ctx context.Context) (*testcluster.Node, error) {
 
 // FailOver makes topics of the mirror east writable.
 func (s Standby) FailOver(ctx context.Context, topics ...string) error {
-	return s.post(ctx, "/change", api.Change{Name: "east", Action: api.Failover, Topics: topics})
+	return s.post(ctx, "/change", api.Change{Name: "east", Action: api.Failover, Topics: topics, AsIs: true})
 }
 
 func (s Standby) post(ctx context.Context, path string, body any) error {

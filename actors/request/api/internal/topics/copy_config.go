@@ -64,7 +64,7 @@ func (a *alteration) restrictCopy(env *request.Env, client request.Client) error
 	}
 	a.changes[at] = controller.SetCopy(a.name, image.Copy{
 		Phase: wanted.Phase, Version: now.Version, Cluster: wanted.Cluster, Attempt: wanted.Attempt,
-		Redirects: wanted.Redirects,
+		Redirects: wanted.Redirects, Reserved: wanted.Reserved,
 	}).Changes[0]
 	return nil
 }

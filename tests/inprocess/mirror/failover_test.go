@@ -1,0 +1,122 @@
+package mirror
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+)
+
+func TestASourceThatAnswersIsNotAbandonedUnasked(t *testing.T) {
+	for _, c := range []struct{ action, flag string }{
+		{"failover", "--as-is"}, {"failover", "--abandon-source"}, {"remove", "--as-is"},
+	} {
+		t.Run(c.action+c.flag, func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.pair()
+				_, err := b.node().ChangeMirror(w.ctx, api.Change{Name: "m", Action: api.Action(c.action)})
+				w.must(mentions(err, "the source answers", "`chronik-server mirror promote m`"))
+				a.kill()
+				time.AfterFunc(2*time.Second, func() { w.must(a.Start()) }) // A restart is no outage.
+				b.mirror(b.offered(c.action+" m --yes", c.flag))
+				b.write("orders", "c")
+				b.expect("orders", "0:a 1:b 2:c")
+			})
+		})
+	}
+}
+
+func TestAFailoverProbesASilentSourceOnce(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		b.cutFrom(a)
+		began := time.Now()
+		if b.mirror("failover m --yes"); time.Since(began) < 5*time.Second || time.Since(began) > 8*time.Second {
+			t.Errorf("the failover has taken %v, want the 5 s of one probe", time.Since(began))
+		}
+	})
+}
+
+func TestWithoutACutOnlyTopicsWithoutTransactionsAreOpened(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.transferred()
+		a.create("plain", 1)
+		a.write("plain", "p")
+		b.follow(a, "--without cuts")
+		a.kill()
+		b.restart()
+		b.refuses("remove m --yes", "has transactions", "mirror remove m --as-is --yes")
+		b.mirror("failover m plain --yes")
+		b.write("plain", "q")
+		b.refuses("failover m --yes", "topic credits has transactions")
+		w.must(mentions(b.mirror(b.offered("failover m --yes", "--as-is")), "in some partitions only"))
+	})
+}
+
+func TestAnOldCutLeavesTheChoiceToTheOperator(t *testing.T) {
+	for flag, want := range map[string]string{"--consistent": "0:first", "--as-is": "0:first 2:second"} {
+		t.Run(flag, func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.transferred()
+				b.follow(a)
+				b.awaitCut()
+				b.mirror("pause m credits")
+				time.Sleep(70 * time.Second)
+				a.transfer("second")
+				b.expect("debits", "0:first 2:second")
+				a.kill()
+				b.restart()
+				b.refuses("failover m --yes", "more than a minute behind", "to other topics", "can split")
+				b.mirror(b.offered("failover m --yes", flag))
+				b.expect("debits", want)
+			})
+		})
+	}
+}
+
+func TestTheCutOfAnIdleSourceIsNotOld(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.transferred()
+		b.follow(a)
+		time.Sleep(3 * time.Minute)
+		b.mirror("pause m credits")
+		time.Sleep(time.Second)
+		a.transfer("second")
+		b.expect("debits", "0:first 2:second")
+		a.kill()
+		time.Sleep(3 * time.Minute)
+		b.restart()
+		b.expect(savedDebits.FindString(b.mirror("failover m --yes")), "0:second")
+	})
+}
+
+func TestTheAdminAPIRemovesNoRecordThatIsNotSaved(t *testing.T) {
+	run(t, func(w *world) {
+		_, b := w.splitTransfer(1)
+		_, err := b.node().ChangeMirror(w.ctx, api.Change{Name: "m", Action: api.Failover})
+		w.must(mentions(err, "beyond the cut", "`chronik-server mirror failover m`", "--as-is"))
+		b.expect("debits", "0:first 2:second")
+	})
+}
+
+func TestMissingPermissionsForAFailoverShowFromTheStart(t *testing.T) {
+	run(t, func(w *world) {
+		file := filepath.Join(w.t.TempDir(), "credentials.toml")
+		w.writeCredentials(file, "a-*", secret)
+		a, b := w.startGuarded("a", ""), w.startGuarded("b", file)
+		a.create("orders", 1)
+		a.write("orders", "a")
+		a.setUser("mirror", secret)
+		a.allow("mirror", kadm.NewACLs().Topics("*"), kadm.OpRead, kadm.OpDescribeConfigs)
+		b.follow(a, "--without acls,groups,users --credentials site")
+		w.must(mentions(b.mirror("status"), "no new cut", "lacks ClusterAction", "cannot fence the source"))
+		b.expect("orders", "0:a")
+		a.allow("mirror", kadm.NewACLs().Topics("*"), kadm.OpAlterConfigs)
+		a.allow("mirror", kadm.NewACLs().Clusters(), kadm.OpClusterAction)
+		time.Sleep(70 * time.Second)
+		w.must(same(b.status().Notes, "[]"))
+	})
+}
