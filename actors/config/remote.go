@@ -16,9 +16,6 @@ func (v validator) remote(r *Remote, dataDir string) {
 	v.ranges("remote.")
 	v.oneOf("remote.backup_topics", r.BackupTopics, []string{"compacted", "all", "none"})
 	if r.URL == "" {
-		if r.BackupTopics == "all" {
-			v.found.add("", "remote.backup_topics", "has no use without remote.url, which names the bucket")
-		}
 		v.withoutService(r, "has no use without remote.url, which names the bucket")
 		return
 	}

@@ -62,7 +62,7 @@ func TestProgramsWithoutRemoteGetItsDefaults(t *testing.T) {
 	}
 	want := Remote{
 		CacheBytes: 1 << 30, Lag: time.Hour, Grace: time.Hour, BackupInterval: 5 * time.Minute,
-		BackupTopics: "compacted", Addressing: "auto", Encryption: "none",
+		BackupTopics: "all", Addressing: "auto", Encryption: "none",
 		BackupRetention: 7 * 24 * time.Hour, BackupKeepLast: 12, VerifyInterval: 24 * time.Hour, VerifyBytes: 64 << 30,
 	}
 	if whole.Remote != want {

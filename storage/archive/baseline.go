@@ -42,6 +42,7 @@ func (b Baseline) reinstate(ids []partitionlog.RemoteID, lists []SegmentList,
 ) ([]partitionlog.RemoteID, []SegmentList) {
 	adoption := b.lastAdoption(ids, lists)
 	isAdopted := adoption.members()
+	ids = slices.DeleteFunc(ids, adoption.passesOver())
 	var kept []SegmentList
 	for _, list := range lists {
 		isContinued := func(id partitionlog.RemoteID) bool {

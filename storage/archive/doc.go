@@ -8,6 +8,7 @@
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<kind>-<owner>-<unique>.list           a segment list
 //	<cluster>/nodes/<node id>/<owner>-<unique>[.refused]                                   see clones.go
+//	<cluster>/nodes/owner-<owner>/<milliseconds>                                           a heartbeat
 //	<cluster>/backups/...                 see actors/ops/backup
 //	<cluster>/verifications/...           see actors/ops/backup/jobs
 //

@@ -165,6 +165,9 @@ func (v *Inventory) Adoptions() []SegmentList {
 	})
 }
 
+// Adopter returns the Raft group whose adoption counts.
+func (v *Inventory) Adopter() uint32 { return v.adopter }
+
 // IsAdopted reports whether the owner has adopted a segment.
 func (v *Inventory) IsAdopted(id partitionlog.RemoteID) bool { return v.adopted[id] }
 

@@ -38,6 +38,8 @@ type Prefix struct {
 	record  ownershipRecord
 	process process
 
+	sighting atomic.Pointer[sighting] // of the heartbeats of another owner
+
 	writerOf func(ctx context.Context, b bucket.Bucket, backup string) (cluster string) // may be nil
 }
 

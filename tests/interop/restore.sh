@@ -46,7 +46,7 @@ destroy() { # Only the bucket is left.
 write() { printf '%s\n' "$@" | chronik write lines >/dev/null; }
 totals() { chronik read totals --follow --count "$1" | tr '\n' ','; } # totals COUNT waits for so many committed totals
 
-start_node
+start_node CHRONIK_REMOTE_BACKUP_TOPICS=compacted
 chronik topic create lines --partitions 1 >/dev/null
 chronik topic create totals --partitions 1 >/dev/null
 write 'to be' 'or not' 'to be'
@@ -59,8 +59,8 @@ write 'to be'
 expect "count words that no backup has" 'to 3,be 3,$' totals 8
 destroy
 
-# By default only the changelog comes back with its records, so the counts can come from nowhere else.
-start_node CHRONIK_REMOTE_BACKUP_TOPICS=all
+# Only the changelog comes back with its records, so the counts can come from nowhere else.
+start_node
 expect "restore the compacted topics" '^succeeded$' succeeds chronik restore --from "$work/bucket" --yes
 write 'not to be' 'again'
 start_application

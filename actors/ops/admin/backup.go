@@ -36,6 +36,12 @@ type Restore struct {
 	Backup       string `json:"backup,omitempty"`        // its name; without one, the newest
 	DryRun       bool   `json:"dry_run,omitempty"`       // only say what would be done
 	AllowMissing bool   `json:"allow_missing,omitempty"` // go on without objects that are lost or damaged
+	// AllowUncovered accepts empty topics whose records the backup never covered.
+	AllowUncovered bool `json:"allow_uncovered,omitempty"`
+
+	TakeOver   bool `json:"take_over,omitempty"`   // take the bucket although its owner still writes
+	Rehearse   bool `json:"rehearse,omitempty"`    // restore the cluster, and change nothing in the bucket
+	BucketOnly bool `json:"bucket_only,omitempty"` // take the bucket, and restore nothing
 
 	// Consistent leaves out all tiered records from after the backup, and Newest restores all of them.
 	Consistent bool `json:"consistent,omitempty"`
@@ -43,7 +49,7 @@ type Restore struct {
 
 	Topics []string  `json:"topics,omitempty"`
 	As     string    `json:"as,omitempty"`   // the new name of the one topic
-	Until  time.Time `json:"until,omitzero"` // leave out later records of Topics
+	Until  time.Time `json:"until,omitzero"` // leave out later records
 }
 
 // JobNumber requests the progress of the job with this id.
@@ -95,8 +101,8 @@ func (r *Restore) validate(topics bool) string {
 	case topics && len(r.Topics) == 0:
 		return "topics: is missing"
 	case topics:
-	case len(r.Topics) > 0 || r.As != "" || !r.Until.IsZero():
-		return "topics, as and until are for /admin/restore/topics"
+	case len(r.Topics) > 0 || r.As != "":
+		return "topics and as are for /admin/restore/topics"
 	case r.From == "":
 		return "from: is missing"
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/archive"
 )
 
 // The package comment says what these are for.
@@ -63,6 +64,8 @@ type Actor struct {
 
 	verifyAfter    time.Time // no scheduled verification begins earlier
 	verifyFailures int       // of scheduled verifications that could not be finished, in a row
+
+	heartbeatBegan time.Time // zero unless one is being written
 
 	schedule  kit.Reminder
 	earlyTick kit.Reminder
@@ -115,6 +118,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onBucketChanged(c)
 	case due:
 		a.onDue(c)
+	case heartbeatDue:
+		a.onHeartbeatDue(c)
+	case heartbeatEnded:
+		a.heartbeatBegan = time.Time{}
 	case Begin:
 		a.onBegin(c, m)
 	case Describe:
@@ -132,6 +139,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.monitor = monitor{since: c.Now(), peers: map[int32]nodeHealth{}, polled: map[int32]time.Time{}}
 	a.arm(c, initialDelay)
 	c.Every(tickInterval, tick{})
+	c.Every(archive.HeartbeatInterval, heartbeatDue{})
 	a.onTick(c)
 }
 

@@ -10,7 +10,8 @@
 //	mailbox   one by one
 //	blocks    only when it stops, until its jobs have ended; each of them waits on a goroutine of its own
 //	receives  Begin, Describe, due, progressed, finished, tick, probed, served, link.Incoming,
-//	          link.Returned, link.Noticed
+//	          link.Returned, link.Noticed;
+//	          heartbeatDue, heartbeatEnded
 //	sends     Described, link.Call, link.Notice, link.Answer; its jobs send metadata.Submit, interbroker.Ask,
 //	          link.Call, group.Propose, coordinatorkit.List and coordinator.Ask
 //
@@ -40,6 +41,8 @@
 // last scheduled one. That delay doubles with each that cannot be finished, up to the interval.
 //
 // # Health
+//
+// The controller writes a heartbeat to the bucket, by which a restore elsewhere sees that the cluster runs.
 //
 // Every node probes the bucket by reading its owner and checking for a newer backup or verification. It does
 // so every probeInterval, every reprobeInterval while probes fail, and when another node announces either. It

@@ -107,10 +107,11 @@ func (s *partitionCleanup) isUnused(id partitionlog.RemoteID) bool {
 		return false
 	}
 	remote := s.view.Remote()
-	if s.inventory.IsAdopted(id) {
-		return remote.Restored && id.End <= s.view.Start()
+	first := cmp.Or(remote.FirstGroup, uint32(s.replica.Group))
+	if s.inventory.IsAdopted(id) { // A cluster that takes its bucket back adopts without a restore.
+		return (remote.Restored || s.inventory.Adopter() >= first) && id.End <= s.view.Start()
 	}
-	return id.Group >= cmp.Or(remote.FirstGroup, uint32(s.replica.Group))
+	return id.Group >= first
 }
 
 // noteFindings keeps the result of a cleanup, and logs what the operator has to look at.

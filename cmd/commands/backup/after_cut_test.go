@@ -76,7 +76,7 @@ func TestSegmentsOfALaterClusterAreNotLeftOutInSilence(t *testing.T) {
 func TestARestoreSaysWhenItsTopicsAreNotOneCut(t *testing.T) {
 	t.Run("two backups", func(t *testing.T) {
 		virtual(t, func(t *testing.T) {
-			c := start(t, t.TempDir(), 1, allTopics)
+			c := start(t, t.TempDir(), 1)
 			for _, topic := range []string{"debits", "credits"} {
 				c.create(topic, 1)
 				c.backup()
@@ -156,7 +156,7 @@ func (c *cluster) churn(prefix string, inTransactions bool) (stop func()) {
 // Each attempt at the cut waits two seconds for the lonely topic, and new topics get records meanwhile.
 func TestANewTopicFailsTheCutOnlyIfItHasATransaction(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 3, allTopics)
+		c := start(t, t.TempDir(), 3)
 		c.create("state", 1)
 		c.begin("transfer", "state").end()
 		down := c.lonely()

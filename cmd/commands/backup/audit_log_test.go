@@ -22,7 +22,7 @@ func TestTheAuditLogCanBeReadAfterARestore(t *testing.T) {
 func testAuditLog(t *testing.T, isTiered bool) {
 	virtual(t, func(t *testing.T) {
 		audits := func(s *config.Config) { s.Audit.Topic = true }
-		c := start(t, t.TempDir(), 1, allTopics, audits)
+		c := start(t, t.TempDir(), 1, audits)
 		c.create("marker", 1)
 		time.Sleep(2 * time.Second)
 		if isTiered {
@@ -38,7 +38,7 @@ func testAuditLog(t *testing.T, isTiered bool) {
 		result[jobs.Report](c, &Backup{Action: "verify"})
 		c.Kill()
 
-		c = start(t, c.bucket, 1, allTopics, audits)
+		c = start(t, c.bucket, 1, audits)
 		c.create("own", 1)
 		c.delete("own")
 		time.Sleep(2 * time.Second)

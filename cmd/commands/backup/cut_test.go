@@ -90,7 +90,7 @@ func TestAnOpenTransactionHoldsBackNoOther(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(strconv.Itoa(nodes), func(t *testing.T) {
 			virtual(t, func(t *testing.T) {
-				old := start(t, t.TempDir(), nodes, allTopics)
+				old := start(t, t.TempDir(), nodes)
 				for _, topic := range []string{"orders", "debits", "credits"} {
 					old.create(topic, 1)
 				}
@@ -264,7 +264,7 @@ func (c *cluster) lonely() int32 {
 
 func TestACutWaitsForNoMarkerOfAPartitionThatIsDown(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 3)
+		c := start(t, t.TempDir(), 3, onlyCompacted)
 		c.create("state", 1, compacted)
 		down := c.lonely()
 		stuck := c.begin("stuck", "state", "lonely")
@@ -282,7 +282,7 @@ func TestACutWaitsForNoMarkerOfAPartitionThatIsDown(t *testing.T) {
 // The backup waits two seconds for the offsets of the lonely topic, between its cut and its uploads.
 func TestRecordsThatAreDeletedAfterTheCutAreInTheBackup(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 3)
+		c := start(t, t.TempDir(), 3, onlyCompacted)
 		c.create("repartition", 1, "remote.backup.enable=true")
 		c.write("repartition", 0, 0, 10)
 		c.commit("streams", "repartition", 0, 4)

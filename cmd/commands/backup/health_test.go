@@ -152,7 +152,7 @@ func TestADamagedChunkIsAProblemUntilAVerifiedBackupHasReplacedIt(t *testing.T) 
 
 func TestAnOutageOfTheBucketLeavesLeadersSpreadAndNoTopicUncovered(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 3, allTopics)
+		c := start(t, t.TempDir(), 3)
 		c.create("orders", 6)
 		c.backup()
 		time.Sleep(20 * time.Second)

@@ -43,7 +43,7 @@ func (c *cluster) hide(paths []string) func() {
 
 func TestAHalfRestoredCopyIsNotTakenForTheTopic(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, allTopics)
+		c := start(t, t.TempDir(), 1)
 		c.create("orders", 1, tiered)
 		c.upload("orders", 0, 0, 10)
 		c.upload("orders", 0, 10, 20)
@@ -83,7 +83,7 @@ func TestALateSegmentDoesNotReplaceBackedUpRecords(t *testing.T) {
 	for _, whole := range []bool{false, true} {
 		t.Run(fmt.Sprint("cluster=", whole), func(t *testing.T) {
 			virtual(t, func(t *testing.T) {
-				a := start(t, t.TempDir(), 1, allTopics)
+				a := start(t, t.TempDir(), 1)
 				a.create("orders", 1, tiered)
 				a.upload("orders", 0, 0, 10)
 				a.backup()
@@ -91,7 +91,7 @@ func TestALateSegmentDoesNotReplaceBackedUpRecords(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				a.Kill()
 				arrive := a.hide(a.segment(10, ""))
-				b := start(t, a.bucket, 1, allTopics, func(s *config.Config) { s.Remote.Lag = time.Hour })
+				b := start(t, a.bucket, 1, func(s *config.Config) { s.Remote.Lag = time.Hour })
 				has(t, b.restore(), "orders", 0, "0 to 10")
 				arrive()
 				b.write("orders", 0, 10, 15)
@@ -103,7 +103,7 @@ func TestALateSegmentDoesNotReplaceBackedUpRecords(t *testing.T) {
 					return
 				}
 				b.Kill()
-				c := start(t, a.bucket, 1, allTopics)
+				c := start(t, a.bucket, 1)
 				has(t, c.restore(), "orders", 0, "0 to 15")
 				c.reads("orders", 0, 0, 15)
 			})
@@ -113,7 +113,7 @@ func TestALateSegmentDoesNotReplaceBackedUpRecords(t *testing.T) {
 
 func TestARestoreUntilATimeUndoesDeleteRecords(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, allTopics)
+		c := start(t, t.TempDir(), 1)
 		c.create("orders", 2)
 		c.write("orders", 0, 0, 100)
 		c.write("orders", 1, 0, 1)
@@ -128,13 +128,13 @@ func TestARestoreUntilATimeUndoesDeleteRecords(t *testing.T) {
 
 func TestACoveredTopicWithoutItsSegmentsIsRefused(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		a := start(t, t.TempDir(), 1, allTopics)
+		a := start(t, t.TempDir(), 1)
 		a.create("orders", 1, tiered, "retention.ms=-1")
 		a.upload("orders", 0, 0, 10)
 		a.backup()
 		a.Kill()
 		a.hide(a.segment(0, ""))
-		b := start(t, a.bucket, 1, allTopics)
+		b := start(t, a.bucket, 1)
 		b.fails(&Backup{Action: "verify"}, "no longer in the bucket")
 		b.fails(&Restore{From: a.bucket, Yes: true}, "--allow-missing")
 	})
@@ -142,7 +142,7 @@ func TestACoveredTopicWithoutItsSegmentsIsRefused(t *testing.T) {
 
 func TestAChunkBetweenSegmentsComesBackOnlyWithASingleTopic(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		a := start(t, t.TempDir(), 1, allTopics)
+		a := start(t, t.TempDir(), 1)
 		a.create("orders", 1, tiered)
 		a.upload("orders", 0, 0, 10)
 		a.set("orders", "remote.log.copy.disable", "true")
@@ -153,7 +153,7 @@ func TestAChunkBetweenSegmentsComesBackOnlyWithASingleTopic(t *testing.T) {
 		a.upload("orders", 0, 20, 30)
 		a.Kill()
 		a.hide(a.segment(10, ""))
-		b := start(t, a.bucket, 1, allTopics)
+		b := start(t, a.bucket, 1)
 		b.fails(&Backup{Action: "verify"}, "offsets 10-19")
 		b.fails(&Restore{From: a.bucket, Yes: true}, "offsets 10-19")
 		b.restoreTopic(Restore{}, "orders")
@@ -163,7 +163,7 @@ func TestAChunkBetweenSegmentsComesBackOnlyWithASingleTopic(t *testing.T) {
 
 func TestAnIncompleteBackupIsRefusedAndTheLastCompleteOneStays(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		a := start(t, t.TempDir(), 3, allTopics)
+		a := start(t, t.TempDir(), 3)
 		a.create("input", 1)
 		_, err := a.admin.CreateTopic(a.ctx, 3, 1, nil, "state")
 		a.must(err)
@@ -192,7 +192,7 @@ func TestAnIncompleteBackupIsRefusedAndTheLastCompleteOneStays(t *testing.T) {
 
 func TestABackupNamesAnOpenTransaction(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, allTopics)
+		c := start(t, t.TempDir(), 1)
 		c.create("orders", 1)
 		w := c.Client(t, kgo.TransactionalID("writer"), kgo.TransactionTimeout(10*time.Minute))
 		c.must(w.BeginTransaction(), w.ProduceSync(c.ctx, &kgo.Record{Topic: "orders"}).FirstErr())
@@ -207,7 +207,7 @@ func TestAllNodesCoverTheTopicsThatOneFileNames(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 3, func(s *config.Config) {
 			if s.NodeID == 3 {
-				allTopics(s)
+				s.Remote.BackupTopics = "all"
 			}
 		})
 		c.create("orders", 1)
@@ -232,7 +232,7 @@ func TestAnIncompleteBackupIsRepeatedSoon(t *testing.T) {
 	for _, copies := range []int16{1, 3} {
 		t.Run(fmt.Sprint(copies), func(t *testing.T) {
 			virtual(t, func(t *testing.T) {
-				c := start(t, t.TempDir(), 3, allTopics, func(s *config.Config) { s.Remote.BackupInterval = 5 * time.Minute })
+				c := start(t, t.TempDir(), 3, func(s *config.Config) { s.Remote.BackupInterval = 5 * time.Minute })
 				_, err := c.admin.CreateTopic(c.ctx, 6, copies, nil, "orders")
 				c.must(err)
 				for node := range int32(3) {
@@ -269,14 +269,14 @@ func TestAFormerlyTieredTopicStaysCompacted(t *testing.T) {
 
 func TestABackupGetsNoRecordsOfALaterCluster(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		a := start(t, t.TempDir(), 1, allTopics, func(s *config.Config) { s.Remote.Lag = time.Hour })
+		a := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.Lag = time.Hour })
 		a.create("orders", 1, tiered)
 		a.write("orders", 0, 0, 10)
 		first := a.backup()
 		a.write("orders", 0, 10, 20)
 		second := a.backup()
 		a.Kill()
-		b := start(t, a.bucket, 1, allTopics)
+		b := start(t, a.bucket, 1)
 		result[jobs.Report](b, &Restore{From: a.bucket, Backup: first.Name, Yes: true})
 		b.must(b.client.ProduceSync(b.ctx, &kgo.Record{Topic: "orders", Value: []byte("of the successor")}).FirstErr())
 		time.Sleep(5 * time.Second)

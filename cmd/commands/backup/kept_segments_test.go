@@ -207,7 +207,7 @@ func TestOnlyATopicThatIsBackedUpInFullInsistsOnLaterSegments(t *testing.T) {
 		for _, older := range []bool{false, true} {
 			t.Run(fmt.Sprint("full=", full, " older=", older), func(t *testing.T) {
 				virtual(t, func(t *testing.T) {
-					c := start(t, t.TempDir(), 1)
+					c := start(t, t.TempDir(), 1, onlyCompacted)
 					if c.create("orders", 1, tiered); full {
 						c.set("orders", "remote.backup.enable", "true")
 					}

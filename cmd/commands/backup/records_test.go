@@ -19,7 +19,7 @@ import (
 
 const compacted = "cleanup.policy=compact"
 
-func allTopics(s *config.Config) { s.Remote.BackupTopics = "all" }
+func onlyCompacted(s *config.Config) { s.Remote.BackupTopics = "compacted" }
 
 func virtual(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
@@ -72,7 +72,7 @@ func twoChunks(t *testing.T) *cluster {
 
 func TestCompactedTopicsComeBackWithTheirOffsets(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		old := start(t, t.TempDir(), 3)
+		old := start(t, t.TempDir(), 3, onlyCompacted)
 		old.create("state", 3, "cleanup.policy=compact,delete")
 		old.create("opted-out", 1, compacted, "remote.backup.enable=false")
 		old.create("opted-in", 1, "remote.backup.enable= TRUE")
@@ -104,9 +104,9 @@ func TestCompactedTopicsComeBackWithTheirOffsets(t *testing.T) {
 	})
 }
 
-func TestOneSettingCoversWhatTieredStorageHasNotUploaded(t *testing.T) {
+func TestABackupCoversWhatTieredStorageHasNotUploaded(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		old := start(t, t.TempDir(), 1, allTopics)
+		old := start(t, t.TempDir(), 1)
 		old.create("orders", 1, tiered)
 		old.create("trimmed", 1, tiered, "remote.log.copy.disable=true")
 		old.create("plain", 1)
@@ -131,7 +131,7 @@ func TestOneSettingCoversWhatTieredStorageHasNotUploaded(t *testing.T) {
 
 func TestABackupLeavesOutOpenAndAbortedTransactions(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, allTopics)
+		c := start(t, t.TempDir(), 1)
 		c.create("orders", 1)
 		writer := c.Client(t, kgo.TransactionalID("writer"))
 		begin := func(value string) {

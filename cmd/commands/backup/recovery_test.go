@@ -80,7 +80,7 @@ func TestBackupsAndRestoresCrossTheOffsetsThatARecoverySkips(t *testing.T) {
 }
 
 func crossesSkippedOffsets(t *testing.T, kept int64, configs []string) {
-	old := start(t, t.TempDir(), 5, allTopics, shortGrace)
+	old := start(t, t.TempDir(), 5, shortGrace)
 	old.asked = 1
 	before := old.loseRecords(kept, configs...)
 	next := kept + partition.SkippedOffsets
@@ -116,7 +116,7 @@ func crossesSkippedOffsets(t *testing.T, kept int64, configs []string) {
 	old.reads("lost", 0, 0, 20)
 
 	old.Kill()
-	c := start(t, old.bucket, 1, allTopics)
+	c := start(t, old.bucket, 1)
 	has(t, c.restore(), "orders", 0, whole)
 	readsAll(c, "orders")
 	c.isAt("billing", "orders", 0, next+2)

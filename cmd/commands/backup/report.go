@@ -37,6 +37,8 @@ func printReport(s *session.Session, report *jobs.Report) error {
 	switch report.State {
 	case jobs.Restored:
 		return s.Line("restored %s", sum)
+	case jobs.Rehearsed:
+		return s.Line("the bucket was not changed; restored %s", sum)
 	case jobs.Verified:
 		return s.Line("read and checked %s of records, and found %s; a restore would bring %s",
 			show.Bytes(report.ReadBytes), counted(len(report.Problems), "problem"), sum)
@@ -50,6 +52,9 @@ func printReport(s *session.Session, report *jobs.Report) error {
 
 // printSource prints the backup that is used. A write error is ignored here, since later lines report it.
 func printSource(s *session.Session, report *jobs.Report) {
+	if report.Former != "" && report.State == jobs.Planned {
+		_ = s.Line("the bucket belongs to cluster %s", show.Text(report.Former))
+	}
 	if one := report.Backup; one != nil {
 		_ = s.Line("backup %s in %s, of %s", show.Text(one.Name), show.Text(report.Bucket), show.Ago(one.Time))
 		_ = s.Line("%s\n", contents(one))

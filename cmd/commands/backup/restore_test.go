@@ -128,7 +128,7 @@ func TestEverythingComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		old := start(t, t.TempDir(), 3, func(s *config.Config) {
 			s.Access.FirstUser, s.Log.RetentionTime = "admin:the old password", 1000*time.Hour
-		})
+		}, onlyCompacted)
 		old.create("orders", 2, tiered, "segment.ms=77777777", "leader.replication.throttled.replicas=0:3")
 		old.create("cache", 1)
 		old.upload("orders", 0, 0, 20)
@@ -353,7 +353,7 @@ func TestTheOldClusterComesBackAndWritesNothing(t *testing.T) {
 	})
 }
 
-func TestADamagedBackupGivesWayToTheOneBefore(t *testing.T) {
+func TestADamagedBackupGivesWayToTheOneBeforeOnlyByName(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		old := lost(t)
@@ -368,7 +368,11 @@ func TestADamagedBackupGivesWayToTheOneBefore(t *testing.T) {
 		says(t, text, "1-00000002", "unreadable", "its checksum is wrong", "1-00000001")
 		next.fails(&Restore{From: old.bucket, Backup: "1-2", Yes: true}, "is damaged")
 		next.fails(&Restore{From: old.bucket, Backup: "1-3", Yes: true}, `has no backup "1-00000003"`)
-		says(t, strings.Join(next.restore().Notes, "\n"), "The older backup 1-00000001 is used, because backup 1-00000002")
+		next.fails(&Restore{From: old.bucket, Yes: true, AllowMissing: true},
+			"run: chronik-server restore --from "+old.bucket+" --backup 1-00000001 --allow-missing --yes")
+		next.fails(&Restore{Topics: []string{"orders"}, Yes: true},
+			"run: chronik-server restore --topic orders --backup 1-00000001 --yes")
+		result[jobs.Report](next, &Restore{From: old.bucket, Backup: "1-00000001", Yes: true})
 		next.isAt("billing", "orders", 0, 4)
 	})
 }
@@ -387,7 +391,7 @@ func TestRecordsComeBackWithoutAnyBackupAndWithAGap(t *testing.T) {
 		}
 
 		next := start(t, old.bucket, 1)
-		next.fails(&Restore{From: old.bucket, Yes: true}, "no backup can be read; --backup none")
+		next.fails(&Restore{From: old.bucket, Yes: true}, "--backup none --yes")
 		restored := result[jobs.Report](next, &Restore{From: old.bucket, Backup: "none", Yes: true})
 		has(t, restored, "orders", 0, "0 to 30 without 10-19")
 		if notes := strings.Join(restored.Notes, " "); !strings.Contains(notes, "highest schema id is unknown") {
@@ -401,7 +405,7 @@ func TestRecordsComeBackWithoutAnyBackupAndWithAGap(t *testing.T) {
 func TestAPartitionWithoutRecordsKeepsItsOffset(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		old := start(t, t.TempDir(), 1)
+		old := start(t, t.TempDir(), 1, onlyCompacted)
 		old.create("orders", 2, tiered)
 		old.upload("orders", 0, 0, 10)
 		old.set("orders", "remote.log.copy.disable", "true")
@@ -489,7 +493,7 @@ func TestWhatDoesNotAnswerIsCarriedOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 3, func(s *config.Config) {
 			s.ReplicationFactor, s.MinInsyncReplicas, s.Groups.OffsetsReplication = 1, 1, 1
-		})
+		}, onlyCompacted)
 		c.create("orders", 3)
 		for i := range int32(3) {
 			c.write("orders", i, 0, 5)

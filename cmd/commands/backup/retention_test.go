@@ -11,7 +11,7 @@ import (
 
 func TestTheLastBackupOfADeletedTopicStaysForTheRetentionAndNoLonger(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, allTopics, func(s *config.Config) {
+		c := start(t, t.TempDir(), 1, func(s *config.Config) {
 			s.Remote.BackupKeepLast, s.Remote.BackupRetention, s.Remote.Grace = 2, time.Minute, time.Second
 		})
 		keeps := func(want ...string) {
@@ -59,7 +59,7 @@ func TestTheLastBackupOfADeletedTopicStaysForTheRetentionAndNoLonger(t *testing.
 
 func TestAWeeklyBackupIsRetainedByItsSetting(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, allTopics, func(s *config.Config) {
+		c := start(t, t.TempDir(), 1, func(s *config.Config) {
 			s.Remote.BackupKeepLast, s.Remote.BackupRetention, s.Remote.BackupKeepWeekly = 1, time.Second, 2
 		})
 		c.backup()

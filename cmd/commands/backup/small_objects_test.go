@@ -84,7 +84,11 @@ func TestARestoreNeedsNoSingleSmallObject(t *testing.T) {
 						c := &cluster{t: t, bucket: t.TempDir()}
 						c.must(os.CopyFS(c.bucket, os.DirFS(bucket)))
 						apply(c, c.bucket+name)
-						restoresWhole(t, c.bucket)
+						flags := Restore{TakeOver: strings.Contains(name, "/nodes/owner-2/") && harm == "missing"}
+						if filepath.Base(name) == "2-00000003" && harm != "missing" { // It is the newest backup.
+							flags.Backup = "2-00000002"
+						}
+						restoresWhole(t, c.bucket, flags)
 					})
 				})
 			}
@@ -95,13 +99,14 @@ func TestARestoreNeedsNoSingleSmallObject(t *testing.T) {
 	}
 }
 
-func restoresWhole(t *testing.T, bucket string) {
+func restoresWhole(t *testing.T, bucket string, flags Restore) {
 	c := start(t, bucket, 1)
 	files := c.files("")
 	if c.fails(&Backup{}, "belongs to another cluster"); !slices.Equal(c.files(""), files) {
 		t.Errorf("got the files %v before the restore, want %v", c.files(""), files)
 	}
-	c.restore()
+	flags.From, flags.Yes = bucket, true
+	result[jobs.Report](c, &flags)
 	c.reads("orders", 0, 0, 10)
 	c.reads("state", 0, 0, 10)
 	c.isAt("billing", "state", 0, 4)
@@ -149,7 +154,7 @@ func TestARestoreGoesOnWithItsBackupWithoutAnObjectOfItsChoice(t *testing.T) {
 		joined, err := join.RequestWith(next.ctx, next.client)
 		next.must(err)
 		next.must(kerr.ErrorForCode(joined.ErrorCode))
-		next.fails(&Restore{From: next.bucket, Yes: true}, "it has members already")
+		next.fails(&Restore{From: next.bucket, TakeOver: true, Yes: true}, "it has members already")
 		for _, path := range next.files("-choice") {
 			next.withHarm(path, func(string) {
 				next.fails(&Restore{From: next.bucket, Backup: "1-1", Yes: true}, "was begun with --backup 1-00000002")

@@ -34,7 +34,7 @@ func pauseAround() string {
 func TestADeletedTopicComesBackWithItsConfigsAndGroups(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := twoChunks(t)
-		c.create("plain", 1)
+		c.create("plain", 1, optedOut)
 		c.fails(&Restore{Topics: []string{"state"}, Yes: true}, "topic state exists")
 		c.delete("state")
 		c.backup()
@@ -43,7 +43,7 @@ func TestADeletedTopicComesBackWithItsConfigsAndGroups(t *testing.T) {
 			"no records of topic plain":  {Topics: []string{"plain"}, As: "copy"},
 			"cannot be the name":         {Topics: []string{"state"}, As: "__consumer_offsets"},
 			"takes one --topic":          {Topics: []string{"state", "plain"}, As: "copy"},
-			"go with --topic":            {From: c.bucket, Until: "1h"},
+			"goes with --topic":          {From: c.bucket, As: "copy"},
 			"is no point in time":        {Topics: []string{"state"}, Until: "noon"},
 			"no record of topic state":   {Topics: []string{"state"}, Until: "1999-01-01"},
 			`has no backup "1-00000009"`: {Topics: []string{"state"}, Backup: "1-9"},
@@ -144,7 +144,7 @@ func TestTheSegmentsOfADeletedTopicStayWhileABackupCoversIt(t *testing.T) {
 
 func TestARestoreUntilATimeEndsInsideABatch(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, allTopics)
+		c := start(t, t.TempDir(), 1)
 		c.create("plain", 1)
 		c.create("tiered", 1, tiered)
 		c.backup()

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os/exec"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/dev"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/chaos/schedule"
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 // Command is chronik-server chaos.
@@ -148,27 +148,17 @@ func (c *Command) repeat(seed int, enabled []int) string {
 		case field.Anonymous, field.Name == "Program", text == field.Tag.Get("default"):
 		case value.Kind() == reflect.Slice:
 			for _, element := range value.Seq2() {
-				words = append(words, name+"="+quote(element.String()))
+				words = append(words, name+"="+spelling.ShellWord(element.String()))
 			}
 		case value.Kind() == reflect.Bool && value.Bool():
 			words = append(words, name)
 		case value.Kind() != reflect.Bool && text != "":
-			words = append(words, name+"="+quote(text))
+			words = append(words, name+"="+spelling.ShellWord(text))
 		}
 	}
 	words = append(words, "--")
 	for _, word := range c.Program {
-		words = append(words, quote(word))
+		words = append(words, spelling.ShellWord(word))
 	}
 	return strings.Join(words, " ")
-}
-
-var plainWord = regexp.MustCompile(`^[\w./:,=@%+-]+$`)
-
-// quote makes a text one word of a POSIX shell.
-func quote(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

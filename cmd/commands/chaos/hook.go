@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/internal/chaos/process"
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 // maxHookBytes bounds what the commands of --result and --sent print.
@@ -103,5 +104,5 @@ func (s step) runOwnFault() (*fault, error) {
 		} else if err := hook.Stop(stopTime); errors.Is(err, process.ErrSlowStop) {
 			s.abort(fmt.Errorf("the command of --fault has got SIGTERM, and %w", err))
 		}
-	}, "run %.60s", quote(script)), nil
+	}, "run %.60s", spelling.ShellWord(script)), nil
 }

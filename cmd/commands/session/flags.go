@@ -1,5 +1,11 @@
 package session
 
+import (
+	"reflect"
+
+	"github.com/chronik-go/chronik/internal/spelling"
+)
+
 // Flags select the cluster and the credentials. Each group of commands embeds them.
 type Flags struct {
 	Config       *string  `short:"c" name:"config" group:"where" placeholder:"FILE" help:"Ask the node that has this configuration ($CHRONIK_CONFIG)."`
@@ -18,6 +24,27 @@ type Flags struct {
 	CommandConfig *string `short:"F" name:"command-config" aliases:"consumer.config,producer.config" group:"where" placeholder:"FILE" help:"Take servers, TLS and SASL from the properties file of a Java or librdkafka client."`
 
 	registry RegistryFlags // Only the commands that use a schema registry have these flags.
+}
+
+// Words returns the flags that were given as words of a shell, for a command that a message suggests.
+func (f *Flags) Words() (words []string) {
+	for field, value := range reflect.ValueOf(*f).Fields() {
+		if !field.IsExported() || value.IsZero() {
+			continue
+		}
+		flag := "--" + field.Tag.Get("name")
+		switch given := value.Interface().(type) {
+		case *string:
+			words = append(words, flag+"="+spelling.ShellWord(*given))
+		case []string:
+			for _, one := range given {
+				words = append(words, flag+"="+spelling.ShellWord(one))
+			}
+		default:
+			words = append(words, flag)
+		}
+	}
+	return words
 }
 
 // Group is the name of the group of these flags.

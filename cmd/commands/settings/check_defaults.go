@@ -6,8 +6,8 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// closedByDefault names the defaults that let a node start but shut out some of its callers, each with the
-// step that lets them in. A file that names the setting has made its choice.
+// closedByDefault names the defaults that let a node start but shut out some of its callers or need room,
+// each with its step. A file that names the setting has made its choice.
 func closedByDefault(c *config.Config) (notes []string) {
 	note := func(applies bool, key, text string) {
 		if applies && !c.Names(key) {
@@ -34,6 +34,8 @@ func closedByDefault(c *config.Config) (notes []string) {
 	isLocal := func(bind, cert string) bool { return cert == "" && config.IsLoopback(bind) }
 	note(isLocal(c.Bind.Metrics, c.Admin.TLS.Cert) || isLocal(c.Registry.Bind, c.Registry.TLS.Cert),
 		"admin.hosts", "is empty: if a proxy reaches HTTP on loopback under its own host name, list that name")
+	note(c.Remote.URL != "", "remote.backup_topics", "is all by default: the bucket needs room for the records "+
+		`of every topic, unless you exclude some with remote.backup.enable=false, or set "compacted"`)
 	return append(notes, refusedTokens(c)...)
 }
 

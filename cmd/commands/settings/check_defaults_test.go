@@ -34,6 +34,8 @@ var closedDefaults = []closedDefault{
 	{"listeners = [{name = 'a', bind = ':3', sasl = 'PLAIN'}]", false, "access.disconnect_revoked", "second user",
 		"access.disconnect_revoked = true"},
 	{"", false, "admin.hosts", "list that name", "admin.hosts = 'proxy.example'"},
+	{"remote.url = '/mnt/backups'", false, "remote.backup_topics is all", "remote.backup.enable=false",
+		"remote.backup_topics = 'all'"},
 	{"CHRONIK_ACCESS_ACL=true", true, "CHRONIK_ACCESS_ACL:", "CHRONIK_ACCESS_ACLS?", ""},
 	{"KAFKA_LISTENERS=SASL_SSL://:1", true, "environment KAFKA_LISTENERS", "CHRONIK_KAFKA_ENV=true", "CHRONIK_KAFKA_ENV=false"},
 	{issuer, false, "no user_prefix", `user_prefix = ""`, "oauth.user_prefix = ''"},

@@ -153,7 +153,7 @@ func checkDurability(c *config.Config, require requireFunc) {
 	var remedy string
 	switch {
 	case c.Remote.URL == "":
-		remedy = `set remote.url and remote.backup_topics = "all"`
+		remedy = "set remote.url"
 	case c.Remote.BackupInterval == config.Unlimited:
 		remedy = "give remote.backup_interval a limit"
 	case c.Remote.BackupTopics != "all":

@@ -138,6 +138,6 @@ func exampleSettings(t *testing.T) config.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings.Remote.URL, settings.Remote.BackupTopics = "/mnt/backups", "all" // A single node needs them.
+	settings.Remote.URL = "/mnt/backups" // A single node needs them.
 	return settings
 }

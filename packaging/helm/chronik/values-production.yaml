@@ -58,7 +58,6 @@ settings: |
   [remote]
   url = "s3://example-chronik/orders"
   role = true
-  backup_topics = "all"
 
   [oauth]
   issuer = "https://login.example.com/realms/staff"

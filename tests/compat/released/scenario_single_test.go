@@ -3,6 +3,7 @@ package released
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/chronik-go/chronik/tests/harness/authority"
 )
@@ -53,7 +54,7 @@ func playSingleNode(s *scenario) {
 	playMetrics(s)
 
 	s.start("B", bucketSettings+"admin.require_login = false\n")
-	playMove(s)
+	playMove(s, first)
 
 	s.target = first
 	playDeletions(s)
@@ -237,9 +238,11 @@ func playMetrics(s *scenario) {
 }
 
 // playMove restores the backup of the first node on the target, and imports a topic that is not in the backup.
-func playMove(s *scenario) {
+func playMove(s *scenario, first *testNode) {
+	s.must(syscall.Kill(first.PID(), syscall.SIGSTOP)) // A restore is for a cluster that is lost.
 	s.job("POST /admin/restore", `{"from":"$DIR/bucket","dry_run":true}`)
 	s.run("restore --from $DIR/bucket --yes --json")
+	s.must(syscall.Kill(first.PID(), syscall.SIGCONT))
 	s.run("topic create late retention.ms=7d --server $A_KAFKA")
 	s.run("write late --server $A_KAFKA", "one")
 	s.run("group seek late-readers --topic late --to start --yes --server $A_KAFKA")

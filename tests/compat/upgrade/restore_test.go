@@ -69,7 +69,9 @@ func restore(ctx context.Context, at endpoint, bucket string) (string, error) {
 			b.Name, b.Cluster, b.Time.UnixMilli(), b.Problem, b.Topics, b.Tiered, b.Partitions, b.Groups, b.Users, b.ACLs,
 			b.Quotas))
 	}
-	report, err := runJob[jobs.Report](ctx, at, http.MethodPost, "/admin/restore", admin.Restore{From: bucket})
+	// Older versions cover few topics by default, and write no heartbeats by which their end would show.
+	request := admin.Restore{From: bucket, AllowUncovered: true, TakeOver: true}
+	report, err := runJob[jobs.Report](ctx, at, http.MethodPost, "/admin/restore", request)
 	if err != nil {
 		return "", fmt.Errorf("restore: %w", err)
 	}

@@ -80,7 +80,7 @@ var inheritable = map[string]Inheritable{
 	"remote.lag":             ordered("10m", "2h"),
 	"remote.grace":           ordered("2h", "10m"),
 	"remote.backup_interval": ordered("2m", "unlimited"),
-	"remote.backup_topics":   ordered("compacted", "none"),
+	"remote.backup_topics":   ordered("all", "none"),
 
 	"remote.backup_retention":    ordered("30d", "2d"),
 	"remote.backup_keep_last":    ordered("24", "6"),

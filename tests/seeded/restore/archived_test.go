@@ -30,7 +30,7 @@ func TestArchivedChunksAreUploadedAgain(t *testing.T) {
 			}))
 		}
 		c := newCluster(t.Context(), 1, disk, func(s *config.Config) {
-			s.Remote.URL, s.Remote.BackupTopics, s.Remote.VerifyBytes = mountPoint, "all", 1
+			s.Remote.URL, s.Remote.VerifyBytes = mountPoint, 1
 		})
 		c.start()
 		defer c.stop()

@@ -63,7 +63,7 @@ func (b *bank) startSite(prepare ...func(*site)) *site {
 		c.Groups.OffsetsPartitions, c.Transactions.StatePartitions = 2, 3
 		c.Log.RetentionTime, c.Log.RetentionCheckInterval = defaultRetention, time.Second
 		c.Log.CompactionCheckInterval, c.Log.CompactionMemory = 500*time.Millisecond, 1<<20
-		c.Remote.URL, c.Remote.BackupTopics, c.Remote.BackupInterval = mountPoint, "all", interval
+		c.Remote.URL, c.Remote.BackupInterval = mountPoint, interval
 		c.Remote.Lag, c.Remote.Grace = lag, time.Second
 		c.Registry.Bind, c.Topics.AutoCreate = fmt.Sprintf("node-%d:8081", c.NodeID), false
 	})

@@ -64,7 +64,8 @@ func newHistory(ctx context.Context, seed uint64) *history {
 		mostPartitions: map[kadm.TopicID]int{},
 		model:          model{topics: map[string]*topic{}, acls: map[acl]bool{}},
 	}
-	h.backupTopics = pick(h, "compacted", "compacted", "compacted", "all", "all", "all", "none")
+	usual := config.Default().Remote.BackupTopics
+	h.backupTopics = pick(h, usual, usual, usual, usual, "compacted", "compacted", "none")
 	h.lag = pick(h, 100*time.Millisecond, 2*time.Second, time.Hour)
 	h.grace = pick(h, time.Second, time.Second, time.Hour)
 	return h

@@ -67,7 +67,7 @@ func (c *cluster) registerAs(number, wantID int) error {
 }
 
 func TestRegistryKeepsItsIDsInARepeatedImport(t *testing.T) {
-	withRegistries(t, "compacted", func(source, target *cluster, _ func() *cluster) {
+	withRegistries(t, config.Default().Remote.BackupTopics, func(source, target *cluster, _ func() *cluster) {
 		command := &imports.Command{AtOnce: 1, Yes: true}
 		command.Connect = func(...kgo.Opt) (*kgo.Client, error) { return source.client, nil }
 		must(target.run(command, nil), target.register(2), source.register(3))
@@ -76,7 +76,7 @@ func TestRegistryKeepsItsIDsInARepeatedImport(t *testing.T) {
 }
 
 func TestRegistryKeepsItsIDsInARestore(t *testing.T) {
-	withRegistries(t, "compacted", func(source, target *cluster, _ func() *cluster) {
+	withRegistries(t, config.Default().Remote.BackupTopics, func(source, target *cluster, _ func() *cluster) {
 		must(source.run(&backup.Backup{}, nil))
 		source.stop()
 		must(target.run(&backup.Restore{From: mountPoint, Yes: true}, nil))
@@ -96,7 +96,7 @@ func TestRegistryRefusesWritesAfterARestoreWithoutItsRecords(t *testing.T) {
 }
 
 func TestRegistryGivesNoIDTwiceInRepeatedRestores(t *testing.T) {
-	withRegistries(t, "compacted", func(source, target *cluster, start func() *cluster) {
+	withRegistries(t, config.Default().Remote.BackupTopics, func(source, target *cluster, start func() *cluster) {
 		must(source.run(&backup.Backup{}, nil), source.register(3))
 		source.stop()
 		given := map[int]bool{1: true, 2: true, 3: true}
@@ -116,7 +116,7 @@ func TestRegistryGivesNoIDTwiceInRepeatedRestores(t *testing.T) {
 }
 
 func TestRegistryGivesNoIDTwiceAfterARestoreOfItsTopic(t *testing.T) {
-	withRegistries(t, "compacted", func(source, _ *cluster, _ func() *cluster) {
+	withRegistries(t, config.Default().Remote.BackupTopics, func(source, _ *cluster, _ func() *cluster) {
 		admin := kadm.NewClient(source.client)
 		must(source.run(&backup.Backup{}, nil), source.register(3))
 		_, err := admin.AlterTopicConfigs(source.ctx, []kadm.AlterConfig{{Name: "deletion.protection", Value: new("false")}}, "_schemas")

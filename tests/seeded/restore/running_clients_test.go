@@ -65,7 +65,7 @@ func withSwitchover(t *testing.T, name string, nodes int, test func(s *switchove
 func (s *switchover) startCluster(nodes int) *cluster {
 	c := newCluster(s.ctx, nodes, s.bucket.newDisk, func(c *config.Config) {
 		c.Storage.ReserveBytes, c.Storage.WALFileBytes = 0, 1<<20
-		c.Remote.URL, c.Remote.BackupTopics, c.Remote.Lag = mountPoint, "all", 100*time.Millisecond
+		c.Remote.URL, c.Remote.Lag = mountPoint, 100*time.Millisecond
 	})
 	c.start()
 	s.closers = append(s.closers, c.stop)
@@ -197,7 +197,7 @@ func TestATransactionThatSpansAMoveDoesNotCommitItsSecondHalf(t *testing.T) {
 		"import": func(old, target *cluster) { target.importFrom(old) },
 		"restore": func(old, target *cluster) {
 			must(old.run(&backup.Backup{}, nil))
-			must(target.run(&backup.Restore{From: mountPoint, Yes: true}, nil))
+			must(target.run(&backup.Restore{From: mountPoint, TakeOver: true, Yes: true}, nil))
 		},
 	} {
 		withSwitchover(t, name, 1, func(s *switchover, old *cluster) {

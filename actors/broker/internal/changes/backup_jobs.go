@@ -38,10 +38,8 @@ func messageFor(request any, replyTo kit.Address) any {
 	case admin.JobNumber:
 		return backup.Describe{Job: uint64(m), ReplyTo: replyTo}
 	case admin.Restore:
-		task.Kind, task.Options = backup.Restore, jobs.RestoreOptions{
-			From: m.From, Backup: m.Backup, DryRun: m.DryRun, AllowMissing: m.AllowMissing,
-			Topics: m.Topics, As: m.As, Until: m.Until.UTC(), Consistent: m.Consistent, Newest: m.Newest,
-		}
+		m.Until = m.Until.UTC()
+		task.Kind, task.Options = backup.Restore, jobs.RestoreOptions(m)
 	case admin.ListBackups:
 		task.Kind = backup.List
 	case admin.VerifyBackup:

@@ -40,6 +40,7 @@ func (n *Node) tryBackup(ctx context.Context, progress Progress) (*Written, erro
 	if err != nil {
 		return nil, err
 	}
+	_ = n.Store.prefix.WriteHeartbeat(ctx, ownership)               // Without it, a restore goes by the backup.
 	if _, err := n.Store.readFindings(ctx, ownership); err != nil { // for isDamaged
 		return nil, err
 	}
@@ -47,7 +48,7 @@ func (n *Node) tryBackup(ctx context.Context, progress Progress) (*Written, erro
 	if err != nil {
 		return nil, err
 	}
-	before, err := n.previous(ctx, all)
+	before, err := n.previous(ctx, all, ownership.Owner)
 	if err != nil {
 		return nil, err
 	}
@@ -78,15 +79,18 @@ func (n *Node) tryBackup(ctx context.Context, progress Progress) (*Written, erro
 }
 
 // previous returns the newest backup that can be read, an empty one if there is none.
-func (n *Node) previous(ctx context.Context, all []stored) (*manifest.Manifest, error) {
+func (n *Node) previous(ctx context.Context, all []stored, owner uint32) (*manifest.Manifest, error) {
 	for {
-		_, m, skipped, err := n.Store.newest(ctx, all)
+		which, m, skipped, err := n.Store.newest(ctx, all)
 		switch {
 		case errors.Is(err, manifest.ErrNewer): // a node that is upgraded already has written it
 			all = all[len(skipped)+1:]
 		case m == nil:
 			return new(manifest.Manifest), err
 		default:
+			if which.name.Owner != owner { // Its chunks are orphans, also if this cluster has written them.
+				m.Cluster = ""
+			}
 			return m, nil
 		}
 	}

@@ -32,15 +32,15 @@ func (r *restore) noteOldEpochs() {
 
 // renames reports whether the topic gets another name.
 func (r *restore) renames() bool {
-	return !r.takesOver && r.opts.As != "" && r.opts.As != r.opts.Topics[0]
+	return !r.whole && r.opts.As != "" && r.opts.As != r.opts.Topics[0]
 }
 
 // ownersSince returns how many other clusters have taken the bucket over since the backup of a topic.
 func (r *restore) ownersSince(topic *Topic) uint64 {
-	if !r.takesOver {
+	if !r.whole {
 		return 0
 	}
-	return uint64(max(0, int64(r.ownership.Owner)-int64(topic.source.owner)-1))
+	return uint64(max(0, int64(r.ownerNumber())-int64(topic.source.owner)-1))
 }
 
 // copyConfigs returns the configs that create a topic with leader epochs above those of its original. A topic
@@ -53,10 +53,10 @@ func (r *restore) copyConfigs(topic *Topic) map[string]*string {
 	if topic.was != nil {
 		original.Epoch = topic.was.FirstTerm
 	}
-	if r.takesOver {
+	if r.whole {
 		// The owners since the backup may have restored it too, with epochs that began above assumedEpoch.
 		original.Epoch += r.ownersSince(topic) * epochsPerOwner
-		original.Epoch = max(original.Epoch, assumedEpoch+uint64(r.ownership.Owner)*epochsPerOwner)
+		original.Epoch = max(original.Epoch, assumedEpoch+uint64(r.ownerNumber())*epochsPerOwner)
 	}
 	original.Epoch = min(original.Epoch, math.MaxInt32)
 	return map[string]*string{kafkaconfig.CopyOf: new(original.String())}

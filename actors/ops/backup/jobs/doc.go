@@ -27,7 +27,8 @@
 //
 // # Steps of a restore
 //
-//	plan       choose the backup and list its objects; fail if the cluster is in use or objects are lost;
+//	plan       choose the backup and list its objects; fail if the cluster is in use, objects are lost or
+//	           the owner still writes (refusal.go, take_over.go);
 //	           decide about tiered records and schemas from after the cut (newer_records.go, schemas.go)
 //	take over  fence the bucket's former owner; this cluster does not upload or remove records yet either
 //	plan       plan again, since the former owner may have written until it was fenced
@@ -42,6 +43,7 @@
 //	settle     mark the restore as complete; a first backup follows
 //
 // A restore of single topics (restore_topics.go) runs only the steps from topics to positions. A
+// rehearsal (rehearsal.go) leaves out those that write to the bucket. A
 // verification (verify.go) plans a restore, reads its objects, and stores what it has found (findings.go).
 // The next backup, at any node, uploads the records of the damaged chunks again.
 //

@@ -12,7 +12,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
-	"github.com/chronik-go/chronik/internal/spelling"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -133,7 +132,7 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 	}
 	v.found, err = archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, v.origin(), backup)
 	// Segments that this cluster has uploaded since it took over the bucket are not part of the restore.
-	resumed := r.takesOver && r.ownership.Cluster == r.Env.Image().ClusterID()
+	resumed := r.whole && r.ownership.Cluster == r.Env.Image().ClusterID()
 	unwanted := func(id partitionlog.RemoteID) bool {
 		return int64(id.End) <= v.was.Start || resumed && id.Owner == r.ownership.Owner
 	}
@@ -188,7 +187,7 @@ func (r *restore) addSegments(v *inventory) {
 		}
 	}
 	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
-		promised := !r.takesOver || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone)
+		promised := !r.whole || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone)
 		if promised && !v.followsKeptSegments(gone) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
 		}
@@ -226,7 +225,7 @@ func (v *inventory) isHoleInCut(gone Range) bool {
 // adoptedEnd returns where the segments end that a partition adopts. Chunks can only be appended after them.
 func (r *restore) adoptedEnd(v *inventory) (end int64) {
 	for i := range v.sources {
-		if len(r.opts.Topics) == 0 && v.adopts(&v.sources[i]) {
+		if !r.copies && v.adopts(&v.sources[i]) {
 			end = max(end, v.sources[i].End)
 		}
 	}
@@ -329,13 +328,4 @@ func (r *restore) summarize(live []*extent) {
 		r.report.Problems = append(r.report.Problems, v.problems...)
 		r.report.Ignored = append(r.report.Ignored, v.ignored...)
 	}
-}
-
-// checkProblems refuses to go on without records that the bucket should have, unless the operator agrees.
-func (r *restore) checkProblems(problems []string) error {
-	if len(problems) == 0 || r.opts.AllowMissing {
-		return nil
-	}
-	return fmt.Errorf("some records cannot be restored: %s. Put the objects back, choose another --backup, or "+
-		"go on without the records with --allow-missing", spelling.List(problems, "; ", maxNamed))
 }

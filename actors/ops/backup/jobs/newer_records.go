@@ -96,7 +96,7 @@ func (r *restore) decideTopic(topic *Topic, newer newerRecords, takesAll bool) e
 		topic.atCut = atCut
 	}
 	topic.NewerRecords, topic.NewerRestored = newer.count, !topic.atCut
-	if !topic.atCut || r.takesOver && !topic.adopts() { // The segments of the audit log are copied.
+	if !topic.atCut || r.whole && !topic.adopts() { // The segments of the audit log are copied.
 		return nil
 	}
 	object := topic.configs[kafkaconfig.RemoteRestored]
@@ -111,7 +111,7 @@ func (r *restore) begunAtCut(topic *Topic) (atCut, begun bool) {
 	switch {
 	case created == nil:
 		return false, false
-	case r.takesOver:
+	case r.adoptsSegments():
 		return strings.HasSuffix(created.Configs[kafkaconfig.RemoteRestored], atCutSuffix), true
 	}
 	pending, is := pendingOf(created) // Otherwise this is the original, next to which a copy is restored.

@@ -111,7 +111,7 @@ func (r *restore) commit(
 			return nil, nil
 		case protocol.UnknownMemberID, protocol.NonEmptyGroup, protocol.IllegalGeneration,
 			protocol.RebalanceInProgress, protocol.StaleMemberEpoch:
-			if !r.takesOver { // the group may be at work on other topics
+			if !r.whole { // the group may be at work on other topics
 				return errHasMembers, nil
 			}
 			return nil, fmt.Errorf("%w, so stop them first: %w", errHasMembers, err)

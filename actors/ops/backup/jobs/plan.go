@@ -85,7 +85,7 @@ func (p *planner) addNote(topic, sentence string) {
 func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 	topic := &Topic{
 		Name: was.Name, ID: was.ID, Copies: was.Copies, Tiered: was.Tiered, InBackup: true, was: was,
-		Covered:    was.Covered,
+		Covered: was.Covered, excluded: isExcluded(p.backup, was),
 		source:     folder{TopicFolder: archive.TopicFolder{Name: was.Name, ID: was.ID}, owner: p.owner},
 		Partitions: make([]Partition, max(len(was.Partitions), int(inBucket))), configs: manifest.Configs{},
 	}

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +28,14 @@ func (r *restore) plan(ctx context.Context) error {
 		return err
 	}
 	p := r.newPlanner(i)
-	if _, err := r.choose(ctx, wanted, p); err != nil {
+	skipped, err := r.choose(ctx, wanted, p)
+	if err != nil {
+		return err
+	}
+	if len(skipped) > 0 {
+		r.refusal.addFallback(path.Base(p.object), skipped[0])
+	}
+	if err := r.addDeletedSince(ctx, p); err != nil {
 		return err
 	}
 	if err := r.planPolicy(ctx, p); err != nil {
@@ -53,12 +59,17 @@ func (r *restore) plan(ctx context.Context) error {
 	if err := r.addSchemas(ctx); err != nil {
 		return err
 	}
+	if r.copies {
+		if err := r.planCopies(ctx, p.object); err != nil {
+			return err
+		}
+	}
 	r.noteExpired(p.layers)
 	r.noteCut()
-	if r.summarize(nil); r.opts.DryRun {
-		return nil
+	if err := r.checkOwner(ctx); err != nil {
+		return err
 	}
-	return r.checkProblems(r.report.Problems)
+	return r.concludePlan()
 }
 
 func (r *restore) newPlanner(i *image.Image) *planner {
@@ -98,10 +109,11 @@ func (r *restore) checkCluster(i *image.Image) error {
 	if err := checkRegistered(i); err != nil {
 		return err
 	}
-	if own := userTopics(i); len(own) > 0 && r.ownership.Cluster != i.ClusterID() {
+	resumes := r.isOwner() || r.copies && len(Pending(i)) > 0
+	if own := userTopics(i); len(own) > 0 && !resumes {
 		return fmt.Errorf("a restore needs a new cluster, and this one has topics: %s; if clients have made them, "+
 			"stop the clients and delete the topics (%s needs deletion.protection=false first). --topic restores "+
-			"single topics", named(own), image.SchemasTopic)
+			"single topics, and --bucket-only takes the bucket alone", named(own), image.SchemasTopic)
 	}
 	return nil
 }
@@ -141,6 +153,8 @@ func (r *restore) choose(ctx context.Context, wanted string, p *planner) ([]erro
 	switch {
 	case err != nil:
 		return nil, err
+	case m == nil && len(skipped) > 0 && r.whole:
+		return skipped, nil
 	case m == nil && len(skipped) > 0:
 		return nil, fmt.Errorf("no backup can be read; --backup %s restores the records of tiered topics alone: %w",
 			None, skipped[0])
@@ -161,7 +175,10 @@ func (r *restore) choose(ctx context.Context, wanted string, p *planner) ([]erro
 // wanted returns the name of the backup to use, "" for the newest. Once a restore has created topics it goes
 // on with the backup that it began with, since they have their records and offsets from that.
 func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
-	if r.ownership.Cluster != i.ClusterID() || len(userTopics(i)) == 0 {
+	if r.copies {
+		return r.wantedForCopy(ctx, i)
+	}
+	if !r.isOwner() || len(userTopics(i)) == 0 {
 		return r.opts.Backup, nil
 	}
 	begun, err := r.readChoice(ctx)
@@ -171,11 +188,14 @@ func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
 	for object := range restoredFrom(i) {
 		begun = path.Base(object)
 	}
-	if begun != "" && r.opts.Backup != "" && r.opts.Backup != begun {
+	if begun == "" {
+		return r.opts.Backup, r.checkNotReturning(ctx, i)
+	}
+	if r.opts.Backup != "" && r.opts.Backup != begun {
 		return "", fmt.Errorf("the restore was begun with --backup %s; finish it with that, or delete all topics "+
 			"first", begun)
 	}
-	return cmp.Or(begun, r.opts.Backup), nil
+	return begun, nil
 }
 
 func userTopics(i *image.Image) []string {

@@ -43,7 +43,7 @@ func (v *inventory) isAfterBackup(s partitionlog.RemoteSegment) bool {
 // isReplaced reports whether the segments from after a backup contradict its chunks. Only an older backup
 // needs the check, since a cluster writes a backup at its start.
 func (r *restore) isReplaced(ctx context.Context, v *inventory) (bool, error) {
-	if created := r.Env.Image().TopicByID(image.TopicID(v.topic.ID)); r.takesOver && created != nil {
+	if created := r.Env.Image().TopicByID(image.TopicID(v.topic.ID)); r.adoptsSegments() && created != nil {
 		_, isReplaced, _ := splitRestored(created.Configs[kafkaconfig.RemoteRestored])
 		return isReplaced, nil // An interrupted restore has decided it.
 	}

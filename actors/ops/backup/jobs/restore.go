@@ -26,6 +26,12 @@ type RestoreOptions struct {
 	Backup       string // a name, None, or "" for the newest
 	DryRun       bool   // only plan
 	AllowMissing bool   // go on without the records of objects that cannot be used
+	// AllowUncovered accepts empty topics whose records the backup never covered, and waives no check.
+	AllowUncovered bool
+
+	TakeOver   bool // take the bucket although its owner still writes
+	Rehearse   bool // restore the cluster, and change nothing in the bucket
+	BucketOnly bool // take the bucket, and restore nothing
 
 	// Tiered storage has records from after the backup. Consistent leaves them out, and Newest restores them.
 	// Without either, a topic gets them unless some are in transactions.
@@ -33,14 +39,35 @@ type RestoreOptions struct {
 
 	Topics []string  // restore only these, into a running cluster
 	As     string    // the new name of the one topic; "": its old one
-	Until  time.Time // leave out later records of Topics; zero: none
+	Until  time.Time // leave out later records; zero: none
+}
+
+// Check refuses options that contradict each other.
+func (o RestoreOptions) Check() error {
+	choosesRecords := o.Backup != "" || o.Consistent || o.Newest || !o.Until.IsZero() || o.AllowMissing ||
+		o.AllowUncovered
+	switch {
+	case o.Consistent && (o.Newest || !o.Until.IsZero()):
+		return errors.New("--consistent goes with neither --newest nor --until")
+	case len(o.Topics) > 0 && (o.TakeOver || o.Rehearse || o.BucketOnly):
+		return errors.New("--topic leaves the bucket to its owner, so it goes with none of --take-over, " +
+			"--rehearse and --bucket-only")
+	case o.Rehearse && (o.TakeOver || o.BucketOnly):
+		return errors.New("--rehearse leaves the bucket to its owner, so it goes with neither --take-over nor " +
+			"--bucket-only")
+	case o.BucketOnly && choosesRecords:
+		return errors.New("--bucket-only restores nothing, so it takes no flag that chooses records")
+	}
+	return nil
 }
 
 // restore is the state of one attempt at a restore.
 type restore struct {
 	*Node
 	opts      RestoreOptions
-	takesOver bool // a full restore, in which this cluster becomes the bucket's owner
+	whole     bool // It restores a cluster, and not single topics.
+	copies    bool // It copies tiered records, and adopts no segments.
+	refusal   refusal
 	progress  Progress
 	ownership archive.Ownership
 	backup    *manifest.Manifest // empty if none is used
@@ -61,14 +88,18 @@ func (n *Node) newRestore(ctx context.Context, opts RestoreOptions, progress Pro
 	opts.Until = opts.Until.Truncate(time.Millisecond)
 	ownership, err := n.Store.prefix.ReadOwnership(ctx)
 	report := &Report{Bucket: n.Store.String(), Notes: []string{}}
-	return &restore{Node: n, opts: opts, progress: progress, ownership: ownership, report: report}, err
+	return &restore{
+		Node: n, opts: opts, progress: progress, ownership: ownership, report: report,
+		copies:  len(opts.Topics) > 0 || opts.Rehearse || !opts.Until.IsZero(),
+		refusal: refusal{accepting: opts}, backup: new(manifest.Manifest),
+	}, err
 }
 
 // Restore restores single topics, or the whole cluster that owns the bucket. It resumes an interrupted
 // restore. If this cluster has already been restored, it only returns the stored report.
 func (n *Node) Restore(ctx context.Context, opts RestoreOptions, progress Progress) (*Report, error) {
-	if opts.Consistent && (opts.Newest || !opts.Until.IsZero()) {
-		return nil, errors.New("--consistent goes with neither --newest nor --until")
+	if err := opts.Check(); err != nil {
+		return nil, err
 	}
 	if opts.From != "" {
 		if err := n.checkURL(opts.From); err != nil {
@@ -83,26 +114,42 @@ func (n *Node) Restore(ctx context.Context, opts RestoreOptions, progress Progre
 		defer r.recordDamage(ctx)
 		return r.restoreTopics(ctx)
 	}
-	ownership := r.ownership
-	r.takesOver, r.report.State = true, Interrupted
-	switch ours := ownership.Cluster == n.Env.Image().ClusterID(); {
-	case ours && ownership.Settled:
-		return r.earlier(ctx)
-	case !ours:
-		r.report.State, r.report.Former = Planned, ownership.Cluster
-	}
-	if err := r.plan(ctx); err != nil {
-		return nil, err
-	}
-	if opts.DryRun {
+	r.whole, r.report.State = true, Interrupted
+	switch {
+	case r.ownsBucket() && opts.BucketOnly:
+		r.report.State, r.report.Topics = Earlier, []*Topic{}
 		return r.report, nil
+	case r.ownsBucket() && r.copies:
+		return nil, fmt.Errorf("%s belongs to this cluster; --rehearse and --until need a new one, or --topic",
+			r.Store)
+	case r.ownsBucket():
+		return r.earlier(ctx)
+	case !r.isOwner():
+		r.report.State, r.report.Former = Planned, r.ownership.Cluster
 	}
-	if err := r.run(ctx); err != nil {
-		return nil, fmt.Errorf("%w. The %w; repeat the command to go on with it. "+
-			"To begin anew with another backup, delete all topics first", err, ErrIncomplete)
+	if opts.BucketOnly {
+		return r.restoreBucketOnly(ctx)
 	}
-	return r.report, nil
+	switch err = r.plan(ctx); {
+	case err != nil || opts.DryRun:
+	case r.copies:
+		err = r.runCopying(ctx)
+	default:
+		if err = r.run(ctx); err != nil {
+			err = errResumable(err)
+		}
+	}
+	return r.report, err
 }
+
+// errResumable puts the cause last, since it may end with a command.
+func errResumable(cause error) error {
+	return fmt.Errorf("the %w; repeat the command to go on with it, or delete all topics to begin anew with "+
+		"another backup: %w", ErrIncomplete, cause)
+}
+
+// adoptsSegments reports whether tiered topics keep their segments where they are.
+func (r *restore) adoptsSegments() bool { return r.whole && !r.copies }
 
 // checkURL refuses another bucket than that of this node: records stay where they are, so all nodes must have
 // it in their configuration.
@@ -120,14 +167,7 @@ func (n *Node) checkURL(from string) error {
 
 func (r *restore) run(ctx context.Context) error {
 	if r.report.State == Planned {
-		ownership, err := r.Store.prefix.TakeOver(ctx)
-		if err != nil {
-			return err
-		}
-		if r.ownership = ownership; ownership.Settled { // by another node, meanwhile
-			return errors.New("another restore has been faster")
-		}
-		if err := r.plan(ctx); err != nil {
+		if err := inOrder(ctx, r.takeOver, r.plan); err != nil {
 			return err
 		}
 	}

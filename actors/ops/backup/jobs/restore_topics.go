@@ -30,7 +30,7 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if r.ownership.Cluster == i.ClusterID() && !r.ownership.Settled {
 		return nil, r.Store.errUnsettled()
 	}
-	r.report.State, r.backup = Planned, new(manifest.Manifest)
+	r.report.State = Planned
 	versions, err := r.findVersions(ctx, i)
 	if err != nil {
 		return nil, err
@@ -48,17 +48,14 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	}
 	r.noteExpired(r.newPlanner(i).layers)
 	r.noteCut()
-	if r.summarize(nil); r.opts.DryRun {
-		return r.report, nil
-	}
-	if err := r.checkProblems(r.report.Problems); err != nil {
-		return nil, err
+	if err := r.concludePlan(); err != nil || r.opts.DryRun {
+		return r.report, err
 	}
 	// Consumers find their positions as soon as they can read. Share groups take none for a closed topic.
 	if err := inOrder(ctx, r.skipSchemaIDs, r.markIncomplete(true), r.createTopics, r.loadRecords,
 		r.markIncomplete(false), r.commitConsumerGroups, r.openTopics); err != nil {
-		return nil, fmt.Errorf("%w. The restore is not complete; repeat the command to go on with it, or delete "+
-			"its topics", err)
+		return nil, fmt.Errorf("the restore is not complete; repeat the command to go on with it, or delete "+
+			"its topics: %w", err)
 	}
 	if err := inOrder(ctx, r.awaitPartitions, r.commitShareGroups); err != nil {
 		return nil, fmt.Errorf("the records are restored, but not the positions of share groups: %w", err)
@@ -85,6 +82,9 @@ func (r *restore) planTopic(ctx context.Context, i *image.Image, name string, ve
 	chosen, err := r.chooseVersion(ctx, name, versions)
 	if err != nil {
 		return err
+	}
+	if chosen.passedOver != nil && i.Topic(target) == nil {
+		r.refusal.addFallback(path.Base(chosen.object), chosen.passedOver)
 	}
 	topic := chosen.topic
 	topic.Name, topic.ID, topic.Backup = target, manifest.TopicID(id), path.Base(chosen.object)

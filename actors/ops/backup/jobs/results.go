@@ -151,7 +151,8 @@ const (
 	Interrupted = "interrupted" // one was begun, and this is the plan to finish it
 	Restored    = "restored"
 	Earlier     = "restored earlier" // nothing was left to do, and this is the report of that time
-	Verified    = "verified"         // it was rehearsed, and nothing is changed
+	Verified    = "verified"         // its objects were read, and nothing is changed
+	Rehearsed   = "rehearsed"        // the cluster is restored, and the bucket is not changed
 )
 
 // Report says what a restore will do, or has done.
@@ -163,6 +164,7 @@ type Report struct {
 	Topics []*Topic `json:"topics"`
 	Notes  []string `json:"notes"` // sentences about what does not come back as it was
 
+	Refusal   string   `json:"refusal,omitempty"`    // of a dry run: why the restore would be refused
 	Problems  []string `json:"problems,omitempty"`   // records that the bucket should have, and why they cannot be used
 	Ignored   []string `json:"ignored,omitempty"`    // segments without an index; they stay in the bucket
 	ReadBytes int64    `json:"read_bytes,omitempty"` // of records, by a verification
@@ -190,6 +192,7 @@ type Topic struct {
 
 	cuts         []*manifest.Cut // by partition; nil if the backup has no cut
 	inconsistent string          // see manifest.Manifest
+	excluded     bool            // from the backup, by a config or a setting
 	atCut        bool            // the restore leaves out what tiered storage has beyond the cuts
 }
 

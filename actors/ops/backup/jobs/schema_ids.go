@@ -18,8 +18,8 @@ import (
 // skipSchemaIDs makes the schema registry leave a gap before its next id. Clients and tiered records may have
 // ids that no backup has, also if the backup knows no registry at all.
 func (r *restore) skipSchemaIDs(ctx context.Context) (err error) {
-	cause := fmt.Sprint("restore:", r.ownership.Owner)
-	if !r.takesOver {
+	cause := fmt.Sprint("restore:", r.ownerNumber())
+	if !r.whole {
 		at := slices.IndexFunc(r.report.Topics, func(t *Topic) bool { return t.Name == image.SchemasTopic })
 		if at < 0 {
 			return nil
@@ -27,7 +27,7 @@ func (r *restore) skipSchemaIDs(ctx context.Context) (err error) {
 		cause = "restore:" + image.TopicID(r.report.Topics[at].ID).String()
 	}
 	entries := []string{idgaps.Due(cause, idgaps.Size)} // The cluster's own config knows its earlier ids.
-	if r.takesOver || r.ownership.Cluster != r.Env.Image().ClusterID() {
+	if r.whole || r.ownership.Cluster != r.Env.Image().ClusterID() {
 		if entries, err = r.inheritedGaps(ctx, cause); err != nil {
 			return fmt.Errorf("skip the schema ids of the old cluster: %w", err)
 		}
@@ -56,10 +56,7 @@ func (r *restore) inheritedGaps(ctx context.Context, cause string) ([]string, er
 			return nil, err
 		}
 	}
-	clusters := int64(r.ownership.Owner) - int64(writer)
-	if !r.takesOver {
-		clusters++
-	}
+	clusters := int64(r.ownerNumber()) - int64(writer)
 	return idgaps.Parse(value).Successor(cause, max(clusters, 1)), nil
 }
 

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,8 @@ type version struct {
 	summary *Summary         // nil for None
 	groups  []manifest.Group // with their positions in this topic
 	notes   []string
+	// passedOver says why a backup cannot be read that may have a newer version; nil if there is none.
+	passedOver error
 
 	inventories []*inventory // nil until inspectVersion has run
 }
@@ -42,23 +45,25 @@ func (r *restore) findVersions(ctx context.Context, i *image.Image) (map[string]
 	}
 	found, done := map[string][]*version{}, r.progress.counter("reading backups", len(all))
 	var newest *manifest.Manifest
+	var unreadable error
 	for _, one := range all {
 		m, err := r.Store.open(ctx, one)
 		switch done(); {
 		case r.opts.Backup == "" && errors.Is(err, bucket.ErrMissing): // it was pruned meanwhile
 		case r.opts.Backup == "" && isUnreadable(err):
 			r.note("One backup is passed over, because %v.", err)
+			unreadable = cmp.Or(unreadable, err)
 		case err != nil:
 			return nil, err
 		default:
-			r.addVersions(found, i, one, m, folders)
+			r.addVersions(found, i, one, m, folders, unreadable)
 			if newest == nil {
 				newest = m
 			}
 		}
 	}
 	if r.opts.Backup == "" || r.opts.Backup == None {
-		err = r.addUnlisted(ctx, found, i, newest, folders)
+		err = r.addUnlisted(ctx, found, i, newest, folders, unreadable)
 	} else if r.copiesNewer() && newest.Cut {
 		err = r.addLate(ctx, found, i, all[0], newest, folders)
 	}
@@ -93,7 +98,7 @@ func (r *restore) addLate(ctx context.Context, found map[string][]*version, i *i
 
 // addVersions adds the versions in one backup.
 func (r *restore) addVersions(found map[string][]*version, i *image.Image, one stored, m *manifest.Manifest,
-	folders []folder,
+	folders []folder, passedOver error,
 ) {
 	summary := summaryOf(one, m)
 	for _, was := range m.Topics { // a copy, so that the rest of the backup can be freed
@@ -105,7 +110,7 @@ func (r *restore) addVersions(found map[string][]*version, i *image.Image, one s
 		if at := slices.IndexFunc(folders, func(f folder) bool { return f.ID == was.ID }); at >= 0 {
 			inBucket = folders[at].Partitions
 		}
-		v := &version{topic: p.known(&was, inBucket), object: one.Name, summary: &summary}
+		v := &version{topic: p.known(&was, inBucket), object: one.Name, summary: &summary, passedOver: passedOver}
 		p.finish(v.topic)
 		v.notes = p.notes()
 		for _, group := range m.Groups {
@@ -123,7 +128,7 @@ func (r *restore) addVersions(found map[string][]*version, i *image.Image, one s
 // addUnlisted adds the tiered topics that no backup has. They are newer than the other versions, unless they
 // were deleted before the newest backup, which may be nil.
 func (r *restore) addUnlisted(ctx context.Context, found map[string][]*version, i *image.Image,
-	newest *manifest.Manifest, folders []folder,
+	newest *manifest.Manifest, folders []folder, passedOver error,
 ) error {
 	folders = slices.DeleteFunc(slices.Clone(folders), func(f folder) bool {
 		return !slices.Contains(r.opts.Topics, f.Name) || f.Partitions == 0 ||
@@ -146,7 +151,8 @@ func (r *restore) addUnlisted(ctx context.Context, found map[string][]*version, 
 			at = newer[f.Name]
 			newer[f.Name]++
 		}
-		found[f.Name] = slices.Insert(found[f.Name], at, &version{topic: topic, object: None, notes: p.notes()})
+		v := &version{topic: topic, object: None, notes: p.notes(), passedOver: passedOver}
+		found[f.Name] = slices.Insert(found[f.Name], at, v)
 	}
 	return nil
 }
