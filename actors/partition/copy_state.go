@@ -44,7 +44,7 @@ type CopyState struct {
 	SourceEpoch protocol.LeaderEpoch `json:"source_epoch,omitempty"`
 	Last        Fingerprint          `json:"last,omitzero"`
 	// CurrentAt is a time, in Unix milliseconds, at which the source had nothing more. It is 0 if none is known.
-	// Only a compacted topic records it.
+	// It is renewed only now and then.
 	CurrentAt int64 `json:"current_at,omitempty"`
 	// EmptyAt is such a time at which the log was empty, so that no deletion at the source could be missed.
 	EmptyAt int64 `json:"empty_at,omitempty"`

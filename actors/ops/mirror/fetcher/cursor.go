@@ -176,15 +176,19 @@ func (a *Actor) refused(c *kit.Context, p *cursor, err error) (outdated bool) {
 	return kafkaclient.Retriable(err)
 }
 
-// maybeRenewCurrentAt records now and then that a compacted partition is current. The next leader has nothing
-// else to tell whether tombstones may have come and gone.
+// maybeRenewCurrentAt records now and then that a partition is current. The next leader has nothing else to
+// tell whether tombstones may have come and gone, also if compaction is turned on while nothing is copied.
 func (a *Actor) maybeRenewCurrentAt(c *kit.Context, p *cursor) {
 	const renewals = 8 // within delete.retention.ms
 	config := p.Replica.Config()
-	if p.step != fetching || !config.Compact || p.tail.next == 0 {
+	if p.step != fetching || p.tail.next == 0 {
 		return
 	}
-	if at := p.Progress.CurrentAt(); at-p.tail.safeAt > config.Log.DeleteRetentionMs/renewals {
+	interval := config.Log.DeleteRetentionMs / renewals
+	if !config.Compact {
+		interval = max(interval, time.Hour.Milliseconds())
+	}
+	if at := p.Progress.CurrentAt(); at-p.tail.safeAt > interval {
 		p.tail.safeAt = at
 		a.propose(c, p, partition.NoteSource{Session: p.tail.session, CurrentAt: at}, 0, 0)
 	}
