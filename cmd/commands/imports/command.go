@@ -113,7 +113,12 @@ func (c *Command) run(s *session.Session, options ...kgo.Opt) error {
 	if err := s.Confirm(c.Yes, question); err != nil {
 		return err
 	}
-	if err := r.work(s); err != nil {
+	planned := len(r.Warnings)
+	err = r.work(s)
+	for _, warning := range r.Warnings[planned:] {
+		s.Note("Warning: %s", warning)
+	}
+	if err != nil {
 		if !errors.Is(err, errUnsupported) {
 			s.Note("What was copied is kept: run the command again to go on.")
 		}

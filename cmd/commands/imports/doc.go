@@ -13,6 +13,8 @@
 //	retention.go        finds records that the new cluster would delete, or has deleted, too early
 //	copy.go             copies one partition
 //	compare.go          reads both logs for their comparison
+//	share_groups.go     reads and sets the start offsets of share groups
+//	group_configs.go    copies the configs of groups
 //	acl_plan.go         adds and removes ACLs, and records which of them an import has created
 //	open_access.go      warns of access that the source grants without an ACL
 //	running_clients.go  checks that clients can keep their producer ids and leader epochs
@@ -35,7 +37,8 @@
 // begins with the version of its format:
 //
 //	{"source":ID,"topic":NAME}               topic ids, configs, and how far the copy was written and compared
-//	{"source":ID,"topic":NAME,"group":NAME}  committed offsets
+//	{"source":ID,"topic":NAME,"group":NAME}  committed offsets, or start offsets
+//	{"source":ID,"group":NAME}               configs of a group
 //	{"source":ID,"acl":[...]}                whether an import has created the ACL
 //
 // An import never deletes a copy, which may hold the only remaining records of a topic.

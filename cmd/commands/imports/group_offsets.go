@@ -23,10 +23,9 @@ type group struct {
 	Positions int    `json:"positions"`         // that were copied
 	Removed   int    `json:"removed,omitempty"` // positions that the source no longer has
 	Problem   string `json:"problem,omitempty"` // why some or all were not
-}
 
-// share is the group type of share groups, which have no committed offsets.
-const share = "share"
+	share bool
+}
 
 // warnOfHiddenOffsetsTopic asks for that topic by name, since a list of all topics omits the hidden ones.
 // If the source does not answer, fetchPositions reports that.
@@ -51,7 +50,7 @@ func (r *run) fetchPositions(ctx context.Context) error {
 			names[key.Group] = true
 		}
 	}
-	r.Groups, r.positions = []group{}, nil
+	r.positions, r.shares = nil, map[string]error{}
 	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, r.from.client)
 	if err != nil {
 		return fmt.Errorf("%s, groups: %w", r.from.role, err)
@@ -65,15 +64,14 @@ func (r *run) fetchPositions(ctx context.Context) error {
 			return fmt.Errorf("%s, groups: %w", r.from.role, err)
 		}
 		for _, one := range answer.Groups {
-			if one.GroupType == share {
-				r.Groups = append(r.Groups, group{Name: one.Group, Problem: "a share group has no positions to " +
-					"copy; it begins where share.auto.offset.reset says"})
-				continue
+			if names[one.Group] = true; one.GroupType == share {
+				r.shares[one.Group] = nil
+				delete(names, one.Group)
 			}
-			names[one.Group] = true
 		}
 	}
 	r.positions = r.from.admin.FetchManyOffsets(ctx, slices.Collect(maps.Keys(names))...)
+	r.fetchShareStarts(ctx)
 	if err := rules.CoordinatorsOf(metadata).Err; err != nil { // The listed groups are copied all the same.
 		return fmt.Errorf("%s, groups: %w", r.from.role, err)
 	}
@@ -146,13 +144,15 @@ func offsetIn(all kadm.OffsetResponses, topic string, partition int32) kadm.Offs
 	return kadm.Offset{At: -1}
 }
 
-// syncGroups copies the committed offsets of the groups that have no members in the new cluster.
+// syncGroups copies the offsets of the groups that have no members in the new cluster.
 func (r *run) syncGroups(ctx context.Context) {
 	names := slices.Sorted(maps.Keys(r.positions))
 	now := r.to.admin.FetchManyOffsets(ctx, names...)
-	groups := []group{}
 	for _, name := range names {
 		done := group{Name: name}
+		if _, done.share = r.shares[name]; done.share {
+			now[name] = r.to.shareStarts(ctx, name)
+		}
 		err := errors.Join(r.from.fetchError(r.positions[name]), r.to.fetchError(now[name]))
 		if err == nil {
 			err = r.syncGroup(ctx, &done, r.planGroup(name, r.positions[name].Fetched, now[name].Fetched))
@@ -161,11 +161,10 @@ func (r *run) syncGroups(ctx context.Context) {
 			done.Problem = err.Error()
 			r.fail(fmt.Errorf("group %q: %w", name, err))
 		}
-		if done != (group{Name: name}) {
-			groups = append(groups, done)
+		if done != (group{Name: name, share: done.share}) {
+			r.Groups = append(r.Groups, done)
 		}
 	}
-	r.Groups = append(groups, r.Groups...)
 }
 
 func (r *run) syncGroup(ctx context.Context, done *group, plan groupPlan) error {
@@ -194,6 +193,9 @@ func (r *run) syncGroup(ctx context.Context, done *group, plan groupPlan) error 
 
 // changeOffsets commits and deletes the offsets of a group, and counts them in done.
 func (c *cluster) changeOffsets(ctx context.Context, done *group, plan groupPlan) error {
+	if done.share {
+		return c.changeShareStarts(ctx, done, plan)
+	}
 	if len(plan.commit) > 0 {
 		commit := func() error { return c.admin.CommitAllOffsets(ctx, done.Name, plan.commit) }
 		if err := retry(ctx, commit); err != nil {

@@ -37,6 +37,7 @@ type run struct {
 	acls          aclPlan
 	positions     kadm.FetchOffsetsResponses // of the source's groups
 	positionsErr  error                      // why there are none
+	shares        map[string]error           // share groups, with why their offsets are unknown
 	progress      *show.Progress
 	written       atomic.Int64 // bytes
 	schemaGaps    []string     // what the new cluster needs in its config of gaps between schema ids
@@ -320,13 +321,14 @@ func (r *run) releaseAll(ctx context.Context) {
 	}
 }
 
-// finish applies the final topic configs, the group offsets and the ACLs.
+// finish applies the final topic configs, the offsets and configs of groups, and the ACLs.
 func (r *run) finish(ctx context.Context) error {
 	r.schemasCopied = !slices.Contains(r.Open, topicPartition{registry.Topic, 0}.String()) &&
 		slices.ContainsFunc(r.active(), isSchemas)
 	r.releaseAll(ctx)
 	r.fail(r.positionsErr)
 	r.syncGroups(ctx)
+	r.fail(r.syncGroupConfigs(ctx))
 	r.fail(r.syncACLs(ctx))
 	return ctx.Err()
 }

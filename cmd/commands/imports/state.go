@@ -29,7 +29,7 @@ const (
 	stateBatchBytes = 512 << 10
 )
 
-// stateKey is the key of a record in StateTopic. It names a topic, a group in a topic, or an ACL.
+// stateKey is the key of a record in StateTopic. It names a topic, a group in a topic, a group, or an ACL.
 type stateKey struct {
 	Source string    `json:"source"` // The id of the source cluster.
 	Topic  string    `json:"topic,omitempty"`
@@ -44,7 +44,7 @@ type stateValue struct {
 	// SourceID and CopyID are topic ids. The state of a topic or group holds only for the copy with CopyID.
 	SourceID string `json:"source_id,omitempty"`
 	CopyID   string `json:"copy_id,omitempty"`
-	// Configs are the topic configs that an import has set.
+	// Configs are the configs that an import has set. A group has the previous value too, on its own line.
 	Configs map[string]string `json:"configs,omitempty"`
 	// Held says that the topic may have the swapped configs, and Saved has its configs from before that. Only
 	// versions up to 0.3.0 write them.
