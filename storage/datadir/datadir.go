@@ -67,7 +67,7 @@ func (p Parent) Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = d.restore(); err == nil && p.Used {
+	if err = d.restore(); err == nil && (p.Used || p.IsDisk) {
 		err = d.folder.removeFormatted()
 	}
 	if err != nil {

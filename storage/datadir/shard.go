@@ -16,6 +16,8 @@ type Parent struct {
 	Owner string
 	// Used says that a shard has been at this path. If the directory is empty now, a volume is missing.
 	Used bool
+	// IsDisk says that the directory is an entry of data_dirs, and not a further shard inside one.
+	IsDisk bool
 }
 
 // Owner returns the id by which a data directory knows its shards. Replace does not change it.
@@ -26,21 +28,40 @@ func (m meta) ownerOfShards() string { return cmp.Or(m.owner, m.directoryID) }
 // IsShard reports whether the directory is a further shard of a node, and not its data directory.
 func (d *Dir) IsShard() bool { return d.identity().shardOf != "" }
 
-// checkMounted refuses a shard that has been used and has no identity now. It comes before anything is
-// written, since that would go to the disk below the mount point.
+// checkMounted refuses a shard that has been used and has no identity now, and a new disk that looks like a
+// bare mount point. It comes before anything is written, since that would go to the disk below.
 func (f *folder) checkMounted(parent Parent) error {
 	if parent.Owner != "" && !parent.Used {
 		if _, err := f.fsys.Stat(path.Dir(f.path)); vfs.IsNotExist(err) {
 			return f.refuse("is new, and the folder above it does not exist; correct data_dirs, or mount the disk")
 		}
 	}
-	if !parent.Used {
+	switch {
+	case parent.Used && !isFormatted(f.fsys, f.path):
+		return CheckMounted(f.fsys, f.path)
+	case !parent.Used && parent.IsDisk:
+		return CheckNewDisk(f.fsys, f.path)
+	}
+	return nil
+}
+
+// CheckNewDisk refuses an entry of data_dirs that is on the root file system, unless a node has used it or an
+// operator has formatted it. If the file system is unknown, the first write reports why.
+func CheckNewDisk(fsys vfs.FS, dir string) error {
+	space, err := fsys.Free(dir)
+	if vfs.IsNotExist(err) {
+		space, _ = fsys.Free(path.Dir(dir))
+	}
+	if !space.IsRoot || isFormatted(fsys, dir) || CheckMounted(fsys, dir) == nil {
 		return nil
 	}
-	if _, err := f.fsys.Stat(f.join(formattedName)); err == nil {
-		return nil
-	}
-	return CheckMounted(f.fsys, f.path)
+	return &RefusedError{Dir: dir, Transient: true, Reason: "is new, and on the root file system; mount its " +
+		"disk, or create the directory and accept it with chronik-server disk format --force " + dir}
+}
+
+func isFormatted(fsys vfs.FS, dir string) bool {
+	_, err := fsys.Stat(path.Join(dir, formattedName))
+	return err == nil
 }
 
 // CheckMounted returns an error if the directory of a shard has lost its identity, or cannot be read.
@@ -64,8 +85,8 @@ func CheckMounted(fsys vfs.FS, dir string) error {
 // formattedName is an empty file by which an operator says that a directory is on a new disk.
 const formattedName = ".formatted"
 
-// Format lets a node use an empty directory in the place of a shard that has been there. Without it the node
-// could not tell a new disk from one that is not mounted.
+// Format lets a node use an empty directory in the place of a shard that has been there, or on the root file
+// system. Without it the node could not tell a new disk from one that is not mounted.
 func Format(fsys vfs.FS, dir string) error {
 	names, err := fsys.List(dir)
 	if err != nil {
@@ -79,7 +100,7 @@ func Format(fsys vfs.FS, dir string) error {
 
 // removeFormatted removes the file of Format once the directory has an identity.
 func (f *folder) removeFormatted() error {
-	if _, err := f.fsys.Stat(f.join(formattedName)); err != nil {
+	if !isFormatted(f.fsys, f.path) {
 		return nil
 	}
 	return f.fsys.Remove(f.join(formattedName)) // If that is lost with the power, the next start repeats it.

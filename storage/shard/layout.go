@@ -93,7 +93,7 @@ func (l *Layout) PerDisk() int { return l.recorded.PerDisk(l.perDisk) }
 
 // Parent returns what the directory at a site has to belong to.
 func (l *Layout) Parent(site Site) datadir.Parent {
-	return datadir.Parent{Owner: l.home.Owner(), Used: site.Used}
+	return datadir.Parent{Owner: l.home.Owner(), Used: site.Used, IsDisk: site.Number == 0}
 }
 
 // Disks returns the sites of the first shards of the further disks. While a disk with replicas has left its

@@ -130,7 +130,15 @@ func (osFS) Free(name string) (Space, error) {
 		Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block,
 		Reserved:   max(int64(stat.Bfree)-int64(stat.Bavail), 0) * block,
 		FileSystem: uint64(uint32(stat.Fsid.Val[0]))<<32 | uint64(uint32(stat.Fsid.Val[1])),
+		IsRoot:     isOnRootDevice(name),
 	}, nil
+}
+
+// isOnRootDevice compares devices, since an overlay may report the Fsid of the file system that also has the
+// container's volumes.
+func isOnRootDevice(name string) bool {
+	var file, root unix.Stat_t
+	return unix.Stat(name, &file) == nil && unix.Stat("/", &root) == nil && file.Dev == root.Dev
 }
 
 // ignoreInterrupts repeats a system call that a signal interrupted; the Go runtime sends itself signals all

@@ -95,6 +95,8 @@ type Space struct {
 	Reserved    int64 // the part of Total that is unused, but kept by the file system for a privileged user
 	// FileSystem is the same for all names on one file system, and differs between two. 0 stands for unknown.
 	FileSystem uint64
+	// IsRoot says that this is the root file system of the machine or the container.
+	IsRoot bool
 }
 
 // ErrLocked is returned by FS.Lock when another process, or another part of this one, holds the lock.

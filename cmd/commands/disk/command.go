@@ -23,7 +23,7 @@ type Command struct {
 	Move  Move  `cmd:"" help:"Move a node's replica of one partition to another of its directories or shards, and keep it there."`
 
 	GiveUp GiveUp `cmd:"" name:"give-up" help:"Replace the replicas of a failed directory now, on the other directories of its node."`
-	Format Format `cmd:"" help:"Mark an empty directory on this machine as a new disk, in the place of a failed one."`
+	Format Format `cmd:"" help:"Mark an empty directory on this machine as a new disk."`
 }
 
 // node is a node whose directories a command works on.

@@ -40,4 +40,4 @@ func TestAFailedDiskIsGivenUpAndReplaced(t *testing.T) {
 
 type oneFileSystem struct{ vfs.FS }
 
-func (oneFileSystem) Free(string) (vfs.Space, error) { return vfs.Space{FileSystem: 1}, nil }
+func (oneFileSystem) Free(string) (vfs.Space, error) { return vfs.Space{IsRoot: true}, nil }

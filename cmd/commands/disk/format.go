@@ -10,7 +10,7 @@ import (
 
 // Format is chronik-server disk format. It works on this machine, and asks no node.
 type Format struct {
-	Dir string `arg:"" name:"dir" help:"An empty directory of data_dirs on this machine, where a disk has been before."`
+	Dir string `arg:"" name:"dir" help:"An empty directory of data_dirs on this machine."`
 
 	Force bool `name:"force" help:"Even if it is on the root file system."`
 
@@ -27,8 +27,7 @@ func (f *Format) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	root, _ := fsys.Free("/") // After an error its file system is unknown.
-	if disk.FileSystem != 0 && disk.FileSystem == root.FileSystem && !f.Force {
+	if disk.IsRoot && !f.Force {
 		return fmt.Errorf("%s is on the root file system; mount the new disk there, or add --force", f.Dir)
 	}
 	if err := datadir.Format(fsys, f.Dir); err != nil {

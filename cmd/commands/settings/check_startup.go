@@ -11,6 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // startupProblems returns the errors that a start would hit after parsing: settings that are valid alone, but
@@ -55,6 +57,10 @@ func diskProblems(settings *config.Config) (problems []config.Problem) {
 		case used && (of == "" || of != owner):
 			problems = append(problems, config.Problem{Key: "data_dirs", Reason: fmt.Sprintf(
 				"%s has data that does not belong to the data directory %s", disk, settings.DataDir)})
+		case err == nil:
+			if refusal := datadir.CheckNewDisk(vfs.OS(), disk); refusal != nil {
+				problems = append(problems, config.Problem{Key: "data_dirs", Reason: refusal.Error()})
+			}
 		}
 	}
 	return problems

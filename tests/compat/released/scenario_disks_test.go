@@ -12,7 +12,7 @@ const disksSettings = `data_dirs = ["$DIR/disk2"]`
 // playDisks moves replicas between the disks of a node, salvages a damaged record, and replaces a lost disk.
 func playDisks(s *scenario) {
 	s.situation = "with two disks"
-	s.must(os.Mkdir(s.expand("$DIR/disk2"), 0o755))
+	s.must(node.FormatDisk(s.expand("$DIR/disk2")))
 	s.start("A", disksSettings)
 	s.run("topic create orders clicks --partitions 1")
 	s.run("write orders", "to be damaged")

@@ -71,6 +71,7 @@ func replicasOn(t *testing.T, n *testcluster.Node, disk string) (count int) {
 func TestTheLastReleaseWithOneDirectoryRefusesReplicasElsewhere(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
+	must(t, node.FormatDisk(dir+"-disk2"))
 	synctest.Test(t, func(t *testing.T) {
 		c := testcluster.Start(t, 1, func(n *testcluster.Node) {
 			n.UseDirectory(dir)

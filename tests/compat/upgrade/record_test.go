@@ -116,6 +116,7 @@ func (r recorder) start(t *testing.T, nodes int, env ...string) (c *lab.Cluster,
 		}
 		text = fmt.Appendf(nil, "admin.api_key = %q\n%s", lab.APIKey, text) // Commands read only the file.
 		if r.kind == storageKind {
+			must(t, node.FormatDisk(n.Data+secondDisk))
 			text = fmt.Appendf(nil, "data_dirs = [%q]\nstorage.shards = 2\n%s", n.Data+secondDisk, text)
 		}
 		must(t, os.WriteFile(file, append(text, saslListener(sasl)+registryListener(registry)...), 0o600))

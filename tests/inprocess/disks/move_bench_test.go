@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
 
@@ -20,6 +21,9 @@ func BenchmarkMove(b *testing.B) {
 	const size, recordBytes = 1 << 30, 512 << 10
 	root := b.TempDir()
 	dirs := []string{filepath.Join(root, "a"), filepath.Join(root, "b")}
+	if err := node.FormatDisk(dirs[1]); err != nil {
+		b.Fatal(err)
+	}
 	nodes := testcluster.Start(b, 1, func(n *testcluster.Node) {
 		n.UseLoopback()
 		n.UseDirectory(dirs[0])

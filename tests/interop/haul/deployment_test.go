@@ -20,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/internal/chaos/localcluster"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 	"github.com/chronik-go/chronik/tests/harness/lab"
+	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
 const (
@@ -101,7 +102,7 @@ func (d *deployment) emptyDir(path string) {
 	if err := os.RemoveAll(path); err != nil {
 		d.t.Fatal(err)
 	}
-	if err := os.Mkdir(path, 0o700); err != nil {
+	if err := node.FormatDisk(path); err != nil {
 		d.t.Fatal(err)
 	}
 }

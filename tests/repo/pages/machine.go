@@ -49,6 +49,11 @@ func newWorld(t *testing.T, binary string, count int) *world {
 				t.Fatal(err)
 			}
 		}
+		for _, disk := range []string{"mnt/disk2", "mnt/disk3"} { // They stand for mounted disks.
+			if err := node.FormatDisk(filepath.Join(m.root, disk)); err != nil {
+				t.Fatal(err)
+			}
+		}
 		w.machines[m.name] = m
 	}
 	t.Cleanup(w.end)
