@@ -28,7 +28,7 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		err = refuse(protocol.PolicyViolation, "Topic %s is in a drill, and has to keep its records until mirror "+
 			"discard.", resource.topic.Name)
 	case resource.topic != nil:
-		keepRestoreState(resource.current, next, r.Changes)
+		keepCreationState(resource.current, next, r.Changes)
 		keepProtection(resource.current, next, r)
 		guard := p.guardOf(tail, resource.topic)
 		keepGuardedConfigs(guard, resource.current, next, r)
@@ -95,11 +95,13 @@ func checkBroker(tail *image.Image, allBrokers bool, has, next image.Configs) er
 	return nil
 }
 
-// keepRestoreState protects the configs that a restore sets when it creates a topic. With another
+// keepCreationState protects the configs that a topic can get only at its creation. With another
 // RemoteRestored, a partition would give up its own records for those in the bucket. RestorePending goes only
 // when a request deletes it by name, so a tool that replaces all configs does not open a half-restored topic.
-func keepRestoreState(has image.Configs, next map[string]string, changes []Change) {
-	for _, name := range []string{kafkaconfig.RemoteRestored, kafkaconfig.RestorePending} {
+func keepCreationState(has image.Configs, next map[string]string, changes []Change) {
+	for _, name := range []string{
+		kafkaconfig.RemoteRestored, kafkaconfig.RestorePending, kafkaconfig.DefaultReplication,
+	} {
 		delete(next, name)
 		if value, set := has[name]; set {
 			next[name] = value

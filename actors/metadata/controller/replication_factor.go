@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"maps"
+
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
@@ -35,6 +37,20 @@ func (p *Planner) addReplicas(tail *image.Image, r AddReplicas) (Plan, error) {
 		Kind: &metadatapb.Command_AlterPlacement{AlterPlacement: change}, Format: image.PolicyFormat,
 	}
 	return finish(tail, command, nil, false)
+}
+
+// markDefaultFactor adds kafkaconfig.DefaultReplication to the configs of a new topic, which may be nil, if
+// the topic takes a default that will rise when more nodes join.
+func (p *Planner) markDefaultFactor(tail *image.Image, r CreateTopic, configs map[string]string,
+) map[string]string {
+	current, final := kafkaconfig.ReplicationFactor(p.layers(tail), r.Name)
+	isChosen := r.ReplicationFactor != FromDefault || len(r.Assignments) > 0
+	if isChosen || current == final || kafkaconfig.GrowsWithCluster(r.Name) {
+		return configs
+	}
+	marked := map[string]string{kafkaconfig.DefaultReplication: "true"}
+	maps.Copy(marked, configs)
+	return marked
 }
 
 // BelowReplicationFactor counts the partitions that have fewer assigned replicas than a broker's

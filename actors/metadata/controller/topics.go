@@ -31,6 +31,7 @@ func (p *Planner) createTopic(tail *image.Image, r CreateTopic) (*metadatapb.Com
 	if err != nil {
 		return nil, err
 	}
+	configs = p.markDefaultFactor(tail, r, configs)
 	p.addWitnesses(tail, partitions)
 	id, err := p.idOf(tail, r)
 	if err != nil {
@@ -91,6 +92,7 @@ func (p *Planner) topicConfigs(tail *image.Image, r CreateTopic) (map[string]str
 		delete(configs, kafkaconfig.RemoteRestored)
 		delete(configs, kafkaconfig.RestorePending)
 		delete(configs, kafkaconfig.ProtectionKept)
+		delete(configs, kafkaconfig.DefaultReplication)
 	}
 	if err := changeCopy(tail, nil, configs, wanted[image.CopyConfig]); err != nil {
 		return nil, err

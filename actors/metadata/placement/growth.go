@@ -19,22 +19,29 @@ const (
 	growthNoReceiver = "a node is down, in maintenance, short of disk space or unable to keep the policy"
 )
 
-// grow adds the replicas that internal topics lack, and then those that an operator has asked for. It plans
-// only moves that can start, because balancing waits for all planned moves.
+// grow adds the replicas that internal topics lack, and then those of topics that took the default factor
+// or that an operator has named. It plans only moves that can start, because balancing waits for all planned
+// moves.
 func (m *model) grow() {
 	staying := stayingBrokers(m.Image)
 	for _, internal := range []bool{true, false} {
 		var topic *image.Topic
 		var factor int
+		var isInternal bool
 		var lacking shortfall
 		for p := range m.each {
 			if p.topic != topic {
-				if topic, factor = p.topic, 0; kafkaconfig.GrowsWithCluster(topic.Name) {
+				topic, factor, isInternal = p.topic, 0, kafkaconfig.GrowsWithCluster(p.topic.Name)
+				if isInternal || kafkaconfig.TookDefaultFactor(topic.Configs) {
 					factor, _ = kafkaconfig.ReplicationFactor(m.Configs, topic.Name)
 				}
 			}
-			if internal == (factor > 0) && p.move == 0 && !p.Reassigning() {
-				lacking.add(p, m.growPartition(p, min(factor, staying), min(int(p.DesiredReplicas), staying)))
+			automatic := min(factor, staying)
+			if p.Pinned && !isInternal { // A client has chosen its replicas since.
+				automatic = 0
+			}
+			if internal == isInternal && p.move == 0 && !p.Reassigning() {
+				lacking.add(p, m.growPartition(p, automatic, min(int(p.DesiredReplicas), staying)))
 			}
 		}
 		m.obstacles = append(m.obstacles, lacking.obstacles()...)

@@ -37,6 +37,16 @@ func (n *node) seesInSync(topic string, count int) {
 	})
 }
 
+// createsWith creates a topic with a replication factor of its own.
+func (n *node) createsWith(topic string, factor int16) {
+	n.w.Helper()
+	client := kadm.NewClient(n.client())
+	defer client.Close()
+	if _, err := client.CreateTopic(n.w.Context(), 1, factor, nil, topic); err != nil {
+		n.w.Fatal(err)
+	}
+}
+
 func TestGrowthReplicatesTheOffsets(t *testing.T) {
 	inWorld(t, func(w *world) {
 		all := []*node{w.first(), w.node(2, "node-1"), w.node(3, "node-1")}
@@ -44,7 +54,7 @@ func TestGrowthReplicatesTheOffsets(t *testing.T) {
 			n.Groups.OffsetsPartitions = 20 // These are more than may move at once.
 		}
 		serve(all[0])
-		all[0].creates("orders", 1, "1")
+		all[0].createsWith("orders", 1)
 		all[0].seesInSync(image.OffsetsTopic, 1)
 		serve(all...)
 		all[0].seesInSync(image.OffsetsTopic, 3)
@@ -55,13 +65,31 @@ func TestGrowthReplicatesTheOffsets(t *testing.T) {
 	})
 }
 
+func TestTopicsThatTookTheDefaultFactorGrow(t *testing.T) {
+	inWorld(t, func(w *world) {
+		first := w.first()
+		serve(first)
+		first.creates("default", 1, "1")
+		first.createsWith("chosen", 1)
+		client := kadm.NewClient(first.client())
+		replaced, err := client.AlterTopicConfigsState(w.Context(), nil, "default") // It replaces all configs.
+		if client.Close(); err != nil || replaced[0].Err != nil {
+			w.Fatal(replaced, err)
+		}
+		serve(first, w.node(2, "node-1"), w.node(3, "node-1"))
+		first.seesInSync("default", 3)
+		first.seesInSync("chosen", 1)
+		first.sees(3)
+	})
+}
+
 func TestGrowthOnRequestOutlivesTheController(t *testing.T) {
 	inWorld(t, func(w *world) {
 		first, second := w.first(), w.node(2, "node-1")
 		serve(first)
 		first.change("automatic-moves", admin.AutomaticMoves{On: new(false)})
 		first.creates("orders", 1, "1")
-		first.creates("scratch", 1, "1")
+		first.createsWith("scratch", 1)
 		first.seesInSync(image.OffsetsTopic, 1)
 		serve(second)
 		w.until("the status names the offsets", func() error {
@@ -87,7 +115,7 @@ func TestGrowthDoesNotBlockTwoReplicas(t *testing.T) {
 			inWorld(t, func(w *world) {
 				all := []*node{w.first(), w.node(2, "node-1"), w.node(3, "node-1")}
 				serve(all[:2]...)
-				all[0].creates("pair", 2, "1")
+				all[0].createsWith("pair", 2)
 				serve(all...)
 				all[0].sees(3)
 				if way == "peers" {

@@ -64,7 +64,12 @@ func (l Layers) minInsyncGrown() bool {
 	return l.followsCluster(MinInsyncReplicas) && older
 }
 
-// GrowsWithCluster reports whether a topic gets its missing replicas without a command.
+// TookDefaultFactor reports whether a topic was created with a default replication factor that was yet to
+// grow. It then gets its missing replicas after those that GrowsWithCluster names.
+func TookDefaultFactor(configs map[string]string) bool { return isTrue(configs[DefaultReplication]) }
+
+// GrowsWithCluster reports whether a topic gets its missing replicas without a command, however it was
+// created.
 func GrowsWithCluster(topic string) bool { return systemtopics.Has(topic) }
 
 // ReplicationFactor returns the default replication factor of a topic now, and when enough nodes have joined.

@@ -56,7 +56,7 @@ var kafkaTopicConfigs = map[string]struct {
 }
 
 func TestTopicConfigsAreThoseOfKafka(t *testing.T) {
-	own := []string{RemoteBackup, RemoteRestored, RestorePending, RegistryAccept, DeletionProtection, ProtectionKept, LeaderRacks, "internal.copy"}
+	own := []string{RemoteBackup, RemoteRestored, RestorePending, RegistryAccept, DeletionProtection, ProtectionKept, DefaultReplication, LeaderRacks, "internal.copy"}
 	for _, d := range schemaDefinitions() {
 		own = append(own, d.Name)
 	}

@@ -27,6 +27,7 @@ const (
 	MaxMessageBytes        = "max.message.bytes"
 	MinCompactionLag       = "min.compaction.lag.ms"
 	MinInsyncReplicas      = "min.insync.replicas"
+	DefaultReplication     = "internal.replication.default"
 	ProtectionKept         = "internal.protection.kept"
 	RemoteBackup           = "remote.backup.enable"
 	RemoteCopyDisable      = "remote.log.copy.disable"
@@ -260,6 +261,10 @@ var Topic = newTable(append([]Definition{
 	{
 		Name: image.CopyConfig, Type: String, NoDefault: true, Hidden: true, State: true,
 		Doc: "State of a topic that an import or a mirror fills, or that a standby cluster has made read-only.",
+	},
+	{
+		Name: DefaultReplication, Type: Boolean, NoDefault: true, Hidden: true, State: true,
+		Doc: "Says that the topic grows with the default replication factor. It is not described.",
 	},
 	{
 		Name: RestorePending, Type: String, NoDefault: true, Hidden: true, State: true,

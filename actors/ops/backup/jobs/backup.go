@@ -119,7 +119,8 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 	kept.SegmentsKept = kept.Tiered && kept.Covered
 	kept.FirstTerm = topic.FirstTerm()
 	delete(kept.Configs, kafkaconfig.RemoteRestored)
-	delete(kept.Configs, image.CopyConfig) // A restored topic is an ordinary one.
+	delete(kept.Configs, kafkaconfig.DefaultReplication) // Older releases do not know it.
+	delete(kept.Configs, image.CopyConfig)               // A restored topic is an ordinary one.
 	for _, p := range topic.Partitions {
 		kept.Copies = max(kept.Copies, len(p.Target()))
 	}
