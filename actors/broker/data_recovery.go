@@ -37,6 +37,18 @@ func (r *dataRecovery) reportLosses(c *kit.Context) (areStored bool) {
 	return areStored
 }
 
+// suspension returns the deletions that have to wait. All do until the image has caught up, since it may lack
+// a report.
+//
+// A copied directory gets its report before it is adopted, and forgets that once the metadata has it. So the
+// three are read in this order.
+func (v *clusterView) suspension(dir *datadir.Dir) image.Suspension {
+	isBehind, isCopied, unstored := !v.current.CaughtUp(), dir.Copied(), dir.Losses()
+	s := image.SuspensionOf(v.current.Image(), unstored...)
+	s.Retention, s.Bucket = s.Retention || isBehind, s.Bucket || isBehind || isCopied
+	return s
+}
+
 // checkCopy adopts a copied data directory once the other nodes have had their say. The image must have
 // caught up.
 func (r *dataRecovery) checkCopy(c *kit.Context) {

@@ -184,6 +184,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 		},
 		Moved:             r.root,
 		Health:            r.health,
+		Suspension:        func() image.Suspension { return r.clusterView.suspension(r.storage.home.Dir) },
 		RetentionInterval: settings.Log.RetentionCheckInterval,
 		ProducerExpiration: func() time.Duration {
 			return time.Duration(configs().BrokerInt(kafka.ProducerExpiration)) * time.Millisecond

@@ -66,6 +66,7 @@ func (r *remote) open(local *nodeStorage, fetcher kit.Address) error {
 		func() bool { return hasRemoteSegments(view.table) })
 	r.prefix.RecordOwnershipIn(r.options.FS, dir.Path(ownershipFile))
 	r.prefix.RunAs(view.self, kit.Random.Uint64(), func() bool { return view.current.Controller() >= 0 })
+	r.prefix.SuspendRemovalsWhile(func() bool { return view.suspension(dir).Bucket })
 	r.prefix.OwnedElsewhere(func() bool { return view.policy.State().Policy.OwnsBucket(view.self) })
 	local.home.Scrubber.CheckAlso(r.prefix.ScrubOwnership)
 	r.backups, r.metrics = jobs.NewStore(r.prefix), backup.NewMetrics(r.options.registry)

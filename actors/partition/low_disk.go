@@ -20,11 +20,11 @@ func (o *Options) refuses(data []byte) bool {
 
 // CheckFollowerRetention notes which records have expired at a time (Unix milliseconds), if this replica
 // refuses batches. Its next snapshot transfer deletes them. Only the leader expires records in a bucket.
-func (r *Replica) CheckFollowerRetention(now int64) {
+func (r *Replica) CheckFollowerRetention(now int64, isSuspended bool) {
 	r.expired.Store(nil)
 	config := r.Config()
 	log := config.Log
-	if !r.refused.Swap(false) || log.Uploads || r.View().Remote().Number != 0 {
+	if !r.refused.Swap(false) || isSuspended || log.Uploads || r.View().Remote().Number != 0 {
 		return
 	}
 	if log.Compact {

@@ -32,6 +32,7 @@ const (
 	OtherCluster     Kind = "other-cluster"
 	CopiedFiles      Kind = "copied-files"
 	DataLoss         Kind = "loss"
+	Suspended        Kind = "suspended"
 	Mirror           Kind = "mirror"
 	Bucket           Kind = "bucket"
 	IncompleteBackup Kind = "incomplete-backup"
@@ -143,6 +144,9 @@ var Problems = []Definition{
 		Advice: "tell its owners, or restore it with --backup from before the loss, since later backups lack " +
 			"it too; then run chronik-server cluster acknowledge",
 		Manual: "read and acknowledge the [reports](#reports-of-loss)"},
+	{Kind: Suspended, Means: "`deletions are suspended`", Cost: attention, Traits: AllowsRestart,
+		Advice: "check the retention and remote.url; chronik-server cluster acknowledge then resumes the deletions",
+		Manual: "see the [reports](#reports-of-loss)"},
 	{Kind: Mirror, Means: "`mirror ... is behind`, `cannot copy`, `has stopped`, `is paused`", Cost: degraded,
 		Traits: AllowsRestart, Manual: "the standby is not ready for a failover: see [its " +
 			"status](../operate/mirrors.md#read-the-status). This delays no rolling restart"},

@@ -20,11 +20,18 @@ import (
 //
 // No segment is removed within remote.grace of a start, and nodes look more often than that. A refusal is
 // explicit, and a process needs no object of its own after its start, so a lost object stops nobody.
+//
+// An original that is stopped refuses nothing. So files that are known to be copies also wait for an
+// operator: see SuspendRemovalsWhile.
 
 const suffixRefused = ".refused"
 
 // ErrClone says that the original of this node still runs. Nothing may be written or removed in the prefix.
 var ErrClone = errors.New("is used by an earlier process with the same cluster id and node id")
+
+// ErrSuspended says that no segment, chunk or backup may be removed for now.
+var ErrSuspended = errors.New("nothing is removed from the bucket until the reports in the status are " +
+	"acknowledged with chronik-server cluster acknowledge")
 
 // process is the state of that protocol.
 type process struct {
@@ -32,6 +39,8 @@ type process struct {
 	unique uint64
 	member func() bool
 	clones atomic.Int32 // the number of refusals that this process has written
+
+	isSuspended func() bool // may be nil
 
 	busy      chan struct{} // guards the fields below; unlike with a mutex, a wait can be cancelled
 	earlier   []string      // the objects of the node at the first listing; nil before it
@@ -45,6 +54,17 @@ type process struct {
 func (p *Prefix) RunAs(node int32, unique uint64, member func() bool) {
 	p.process.member = member
 	p.process.node, p.process.unique, p.process.busy = node, unique, make(chan struct{}, 1)
+}
+
+// SuspendRemovalsWhile sets the condition of CheckRemovals. It must be called before p is used.
+func (p *Prefix) SuspendRemovalsWhile(isSuspended func() bool) { p.process.isSuspended = isSuspended }
+
+// CheckRemovals returns ErrSuspended or nil, and sends no request. It precedes each removal of data.
+func (p *Prefix) CheckRemovals() error {
+	if p.process.isSuspended != nil && p.process.isSuspended() {
+		return ErrSuspended
+	}
+	return nil
 }
 
 // Clones returns how many clones of this node this process has refused.

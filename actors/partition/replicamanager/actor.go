@@ -48,6 +48,8 @@ type Options struct {
 	Moved kit.Address
 	// RetentionInterval is the time between two retention sweeps.
 	RetentionInterval time.Duration
+	// Suspension returns the topics that a sweep leaves alone. It may be nil.
+	Suspension func() image.Suspension
 	// ProducerExpiration returns how long the state of an idle producer is kept
 	// (producer.id.expiration.ms). If it is nil, DefaultProducerExpiration applies.
 	ProducerExpiration func() time.Duration

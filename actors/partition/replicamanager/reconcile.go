@@ -20,6 +20,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.timers.Start(c, resync.Period)
 	a.requests.load(c)
 	a.subscribe(c)
+	a.retention.suspension = a.options.Suspension
 	c.Every(a.options.RetentionInterval, sweep{})
 	if a.options.EraseAfter > 0 {
 		c.Every(min(max(a.options.EraseAfter/4, minFolderSweep), maxFolderSweep), sweepFolders{})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -16,6 +17,8 @@ import (
 // retention runs the retention sweeps, and publishes each deletion once it has been committed.
 type retention struct {
 	expiring map[wal.GroupID]events.Event // the deletions that the last sweep has proposed
+
+	suspension func() image.Suspension // Options.Suspension
 }
 
 // sweep proposes a new log start offset for every local leader that has more data than its retention
@@ -23,18 +26,22 @@ type retention struct {
 // the proposals commit, unless their disk is full. The check costs a few atomic operations per
 // replica, and sends no message if there is nothing to delete and no producer state.
 func (r *retention) sweep(c *kit.Context, index *groupIndex, producerExpiration time.Duration) {
+	var suspension image.Suspension
+	if r.suspension != nil {
+		suspension = r.suspension()
+	}
 	now := c.Now().UnixMilli()
 	r.expiring = map[wal.GroupID]events.Event{}
 	silent := now - producerExpiration.Milliseconds()
 	for replica := range index.eachReplica {
-		r.retain(c, replica, now, silent)
+		r.retain(c, replica, now, silent, suspension.Keeps(replica.Topic))
 	}
 }
 
 // retain applies retention to one replica, and expires the producers that have been idle since the time
 // silent. Both times are Unix milliseconds.
-func (r *retention) retain(c *kit.Context, replica *partition.Replica, now, silent int64) {
-	c.Guard(func() { replica.CheckFollowerRetention(now) })
+func (r *retention) retain(c *kit.Context, replica *partition.Replica, now, silent int64, isSuspended bool) {
+	c.Guard(func() { replica.CheckFollowerRetention(now, isSuspended) })
 	view := replica.View()
 	if view == nil || !replica.Leadership().Ready {
 		return
@@ -43,7 +50,7 @@ func (r *retention) retain(c *kit.Context, replica *partition.Replica, now, sile
 		replica.Core.Tell(group.Propose{Request: partition.ExpireProducers{Before: silent}, ReplyTo: c.Self()})
 	}
 	start, expired := view.Expired(now, replica.Config().Log)
-	if !expired {
+	if !expired || isSuspended {
 		return
 	}
 	c.Log().Debug().Str("topic", replica.Topic).Int32("partition", replica.Partition).

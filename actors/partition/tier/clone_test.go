@@ -1,6 +1,8 @@
 package tier_test
 
 import (
+	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -25,14 +28,17 @@ func (w *world) startClone(disk *vfs.Mem) *world {
 	return clone
 }
 
+// removals are the ways in which a client causes removals from the bucket.
+var removals = map[string]func(*world){
+	"retention": func(clone *world) { must(clone.t, clone.alter("retention.ms", "1")) },
+	"deletion": func(clone *world) {
+		_, err := clone.admin.DeleteTopic(clone.t.Context(), topic)
+		must(clone.t, err)
+	},
+}
+
 func TestACloneIsRefusedAndRemovesNothingOfItsOriginal(t *testing.T) {
-	for name, remove := range map[string]func(*world){
-		"retention": func(clone *world) { must(clone.t, clone.alter("retention.ms", "1")) },
-		"deletion": func(clone *world) {
-			_, err := clone.admin.DeleteTopic(clone.t.Context(), topic)
-			must(clone.t, err)
-		},
-	} {
+	for name, remove := range removals {
 		t.Run(name, func(t *testing.T) {
 			tiered(t, func(w *world) {
 				disk := w.restartOn(nil)
@@ -80,4 +86,49 @@ func TestTheOriginalTakesBackTheSegmentsThatItsCloneHasAbandoned(t *testing.T) {
 			w.t.Errorf("the original has the problem %q", got)
 		}
 	})
+}
+
+// The original is stopped, so it cannot refuse its clone.
+func TestCopiedFilesRemoveNothingUntilAcknowledged(t *testing.T) {
+	for name, remove := range removals {
+		t.Run(name, func(t *testing.T) {
+			tiered(t, func(w *world) {
+				w.write(50)
+				pass(3 * time.Second)
+				copied := w.restartOn(nil)
+				copied.Recopy()
+				w.restartOn(copied)
+				used := w.segmentObjects()
+				remove(w)
+				pass(4 * grace)
+				w.restartOn(nil)
+				pass(4 * grace)
+				if lost := without(used, w.objects()); len(lost) > 0 || len(used) == 0 {
+					w.t.Fatalf("the bucket has lost %v of %v", lost, used)
+				}
+				w.wantProblem("nothing is removed from the bucket")
+				status := statusOf(w.t, w.Cluster.Dial, "node-1")
+				w.Config.Admin.APIKey = "the-key-of-this-test"
+				w.restartOn(nil)
+				w.acknowledge(status.LastLoss())
+				pass(4 * grace)
+				if lost := without(used, w.objects()); len(lost) != len(used) {
+					w.t.Errorf("only %v of %v are removed", lost, used)
+				}
+			})
+		})
+	}
+}
+
+func (w *world) acknowledge(through uint64) {
+	body := strings.NewReader(fmt.Sprintf(`{"through":%d}`, through))
+	request, err := http.NewRequest(http.MethodPost, "http://node-1:10001/admin/acknowledge", body)
+	must(w.t, err)
+	request.Header.Set(admin.APIKeyHeader, w.Config.Admin.APIKey)
+	answer, err := (&http.Transport{DialContext: w.Cluster.Dial, DisableKeepAlives: true}).RoundTrip(request)
+	must(w.t, err)
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		w.t.Fatal(answer.Status)
+	}
 }

@@ -140,6 +140,9 @@ func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
 		state.orphans += len(inventory.Orphans(false))
 	}
 	s.absent[topic.ID] = state
+	if s.options.Prefix.CheckRemovals() != nil {
+		return damaged
+	}
 	return cmp.Or(remove(ctx, s.options.Prefix, s.metrics, garbage), damaged)
 }
 

@@ -71,11 +71,12 @@ func (s *partitionCleanup) run(ctx context.Context, before map[string]bool) (fin
 	}
 	found := findings{suspects: map[string]bool{}, orphans: len(s.inventory.Orphans(true))}
 	kept := sync.OnceValues(func() (archive.Kept, error) { return s.options.Kept(ctx, s.replica.TopicID) })
+	isSuspended := s.options.Prefix.CheckRemovals() != nil
 	for _, object := range s.inventory.Objects {
 		if !s.isUnused(object.ID) {
 			continue
 		}
-		stays := !before[object.Name]
+		stays := isSuspended || !before[object.Name]
 		if !stays && !s.isDuplicate(object.ID) {
 			isKept, err := kept()
 			if err != nil {

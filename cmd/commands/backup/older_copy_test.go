@@ -63,6 +63,7 @@ func TestABackupWhoseSegmentsWereRemovedAsOrphansTakesNoOthers(t *testing.T) {
 		written := c.backup()
 		c = c.goBack(onCopy)
 		c.backup()
+		c.acknowledge() // that the files are copies
 		result[jobs.Orphans](c, &Backup{Action: "orphans", Remove: true, Yes: true})
 		c.fails(&Restore{Topics: []string{"orders"}, As: "copy", Backup: written.Name, Yes: true}, "offsets 10-14")
 	})

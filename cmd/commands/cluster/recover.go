@@ -62,7 +62,8 @@ func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err er
 	_, entries := group.Proposals(state, stored.Index)
 	skip := metadata.SkipGroupsEntry(stored.Image, entries) // The lost voters may have created further groups.
 	replica := image.NewReplicaID(settings.NodeID, max(stopped.Dir.Incarnation(), 1))
-	forced, err := group.ForceNewCluster(state, uint64(replica), skip, lossReport(settings.NodeID))
+	copied := stopped.Dir.Copied()
+	forced, err := group.ForceNewCluster(state, uint64(replica), skip, lossReport(settings.NodeID, copied))
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,6 @@ func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err er
 	for i, id := range forced.Others {
 		others[i] = image.ReplicaID(id).Broker()
 	}
-	copied := stopped.Dir.Copied()
 	if copied && len(others) == 0 && len(r.Without) > 0 {
 		if err := storeRecovery(stopped, forced); err != nil {
 			return err
@@ -96,11 +96,15 @@ func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err er
 	return nil
 }
 
-// lossReport returns the entry of the metadata log that reports the recovery.
-func lossReport(node int32) []byte {
-	return metadatapb.EncodeCommand(image.LossCommand(image.LossReport, fmt.Sprintf(
-		"chronik-server recover made node %d the only metadata voter, so changes of topics, users and ACLs that "+
-			"it had not received are lost", node)))
+// lossReport returns the entry of the metadata log that reports the recovery. A lost change may have raised a
+// retention, and copied files may have an original that uses the bucket.
+func lossReport(node int32, copied bool) []byte {
+	text := image.Report(fmt.Sprintf("chronik-server recover made node %d the only metadata voter, so "+
+		"changes of topics, users and ACLs that it had not received are lost", node), image.RetentionClause)
+	if copied {
+		text = image.Report(text, image.BucketClause)
+	}
+	return metadatapb.EncodeCommand(image.LossCommand(image.LossReport, text))
 }
 
 func storeRecovery(stopped *storage.Stopped, forced group.ForcedCluster) error {

@@ -12,11 +12,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/cmd/commands/offline/salvage"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/damage"
+	"github.com/chronik-go/chronik/tests/harness/topics"
 )
 
 const landmark = "all from this record on is lost"
@@ -59,7 +61,7 @@ func TestANodeThatHasLostTheJoinOfOthersWaitsForThemAndKeepsItsRecords(t *testin
 	inWorld(t, func(w *world) {
 		one, two, three := w.first(), w.node(2, "node-1"), w.node(3, "node-1")
 		serve(one)
-		one.creates("alone", 1, "1")
+		one.createsWith("alone", 1)
 		one.stores("alone", 0, "kept")
 		lost := one.stores("alone", 0, landmark)
 		serve(one, two, three)
@@ -85,6 +87,45 @@ func TestANodeThatHasLostTheJoinOfOthersWaitsForThemAndKeepsItsRecords(t *testin
 		}
 		reader.Close()
 	})
+}
+
+func TestAnOlderRetentionDeletesNothingUntilTheLossIsAcknowledged(t *testing.T) {
+	for _, size := range []int{1, 3} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				all := []*node{w.first(), w.node(2, "node-1"), w.node(3, "node-1")}[:size]
+				for _, n := range all {
+					n.Log.RetentionCheckInterval = time.Second
+				}
+				serve(all...)
+				all[0].sees(size)
+				all[0].createsWith("orders", int16(size))
+				client := all[0].client()
+				defer client.Close()
+				w.check(topics.Configure(w.Context(), client, "orders", "retention.ms", "30000"))
+				all[0].stores("orders", 0, "kept")
+				all[0].createsWith("marker", int16(size))
+				all[0].stores("marker", 0, landmark)
+				w.check(topics.Configure(w.Context(), client, "orders", "retention.ms", "-1"))
+				time.Sleep(time.Minute)
+				loseFromLandmark(all...)
+				serve(all...)
+				all[0].hasProblem("retention is suspended")
+				startsAt := func(deleted bool) {
+					time.Sleep(2 * time.Minute)
+					starts, err := kadm.NewClient(client).ListStartOffsets(w.Context(), "orders")
+					if got := starts["orders"][0]; err != nil || got.Err != nil || got.Offset > 0 != deleted {
+						w.Fatalf("got the log start %+v (%v), want a deletion: %t", got, err, deleted)
+					}
+				}
+				startsAt(false)
+				status, err := all[0].status()
+				w.check(err)
+				all[0].change("acknowledge", admin.Acknowledge{Through: status.LastLoss()})
+				startsAt(true)
+			})
+		})
+	}
 }
 
 func (n *node) registers(schema string) (id int) {

@@ -24,7 +24,7 @@ import (
 //
 //	the other members                        the status
 //	one that is no copy has accepted it      says nothing
-//	all are copies too, or there are none    warns; a move of the whole cluster looks the same
+//	all are copies too, or there are none    warns, and suspends removals from the bucket
 //	one has been removed or replaced         has a report of loss
 //
 // Meanwhile the node serves, and the members that it waits for are a problem.
@@ -76,14 +76,19 @@ func (r *Reporter) CheckCopy() (mayAdopt bool, loss string) {
 	case slices.ContainsFunc(awaited, mayReturn):
 		return false, ""
 	case len(awaited) > 0:
-		return true, fmt.Sprintf("node %d has started from copied files, and the nodes %v are gone without having "+
+		loss = fmt.Sprintf("node %d has started from copied files, and the nodes %v are gone without having "+
 			"confirmed them: if they are a backup, all partitions lack what was written after it", r.Node, awaited)
+		return true, image.Report(loss, image.RetentionClause, image.BucketClause)
 	}
 	until := r.Now().Add(warningTime)
 	c.unconfirmed.Store(&until)
 	r.warnings.add(fmt.Sprintf("node %d has started from copied files, which no node with files of its own can "+
 		"confirm: if they are a backup, what was written after it is gone", r.Node), sighting{until: until})
-	return true, ""
+	if r.Backup.Load() == nil { // The node has no bucket.
+		return true, ""
+	}
+	return true, image.Report(image.BucketClause, fmt.Sprintf("node %d has started from copied files, and "+
+		"their original may still need the objects: give a clone another remote.url", r.Node))
 }
 
 func (c *copyCheck) knows(directory string) bool { return slices.Contains(c.seen, directory) }

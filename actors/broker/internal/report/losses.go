@@ -75,6 +75,7 @@ func (r *Reporter) ReportSkip(givenUp bool) []byte {
 	if givenUp {
 		text = fmt.Sprintf("node %d has given up recent records of meta that no replica had", r.Node)
 	}
+	text = image.Report(text, image.RetentionClause) // A lost change may have raised a retention.
 	return metadatapb.EncodeCommand(image.LossCommand(image.LossReport, text))
 }
 

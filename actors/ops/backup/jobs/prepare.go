@@ -247,20 +247,3 @@ func (r *restore) noteSettings(i *image.Image) {
 			"for them, or none.")
 	}
 }
-
-// noteExpired names the topics of which retention will remove restored records at once.
-func (r *restore) noteExpired(layers kafkaconfig.Layers) {
-	var names []string
-	for _, v := range r.inventories {
-		layers.Topic = v.topic.configs
-		if len(v.sources) == 0 || v.sources[0].MaxTimestamp < 0 {
-			continue
-		}
-		retention := retentionOf(layers).RetentionMs
-		if retention >= 0 && r.Env.Now().UnixMilli()-v.sources[0].MaxTimestamp > retention {
-			names = append(names, v.topic.Name)
-		}
-	}
-	r.noteNames(slices.Compact(names), "These topics have records older than their retention.ms, which go "+
-		"soon after the restore unless it is raised: %s.")
-}

@@ -140,6 +140,9 @@ func restoredFrom(i *image.Image) map[string]bool {
 func (n *Node) prune(
 	ctx context.Context, ownership archive.Ownership, all []stored, listing chunkListing,
 ) error {
+	if err := n.Store.prefix.CheckRemovals(); err != nil {
+		return err
+	}
 	own := slices.DeleteFunc(all, func(one stored) bool { return one.name.Owner != ownership.Owner })
 	pinned := restoredFrom(n.Env.Image())
 	for _, one := range own { // incomplete backups must not push out the last complete one
@@ -247,6 +250,9 @@ func (s *Store) date(ctx context.Context, root string, all []stored) ([]manifest
 func (s *Store) remove(ctx context.Context, objects []string, concurrency int) error {
 	for some := range slices.Chunk(objects, removalsPerCheck) {
 		if _, err := s.acquire(ctx); err != nil {
+			return err
+		}
+		if err := s.prefix.CheckRemovals(); err != nil {
 			return err
 		}
 		if err := eachOf(ctx, len(some), concurrency, func(ctx context.Context, i int) error {

@@ -78,6 +78,8 @@ type restore struct {
 	cuts        sync.Map     // the results of firstLater, since backups share most of their objects
 	counted     sync.Map     // the results of countNewer by segment, since a restore is planned twice
 
+	keptSince map[*inventory]int64 // the oldest timestamp within retention.ms, where that is limited
+
 	schemas []chunks.SchemaChunk // of the registry's topic, which may continue its records in the backup
 }
 
@@ -172,7 +174,7 @@ func (r *restore) run(ctx context.Context) error {
 		}
 	}
 	return inOrder(ctx, r.recordChoice, r.skipSchemaIDs,
-		r.restoreAccess, r.restorePolicy, r.createTopics,
+		r.restoreAccess, r.restorePolicy, r.suspendRetention, r.createTopics,
 		r.restoreConfigs, r.loadRecords, r.openTopics, r.awaitPartitions, r.commitConsumerGroups,
 		r.commitShareGroups, r.settle)
 }

@@ -52,8 +52,8 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 		return r.report, err
 	}
 	// Consumers find their positions as soon as they can read. Share groups take none for a closed topic.
-	if err := inOrder(ctx, r.skipSchemaIDs, r.markIncomplete(true), r.createTopics, r.loadRecords,
-		r.markIncomplete(false), r.commitConsumerGroups, r.openTopics); err != nil {
+	if err := inOrder(ctx, r.skipSchemaIDs, r.markIncomplete(true), r.suspendRetention, r.createTopics,
+		r.loadRecords, r.markIncomplete(false), r.commitConsumerGroups, r.openTopics); err != nil {
 		return nil, fmt.Errorf("the restore is not complete; repeat the command to go on with it, or delete "+
 			"its topics: %w", err)
 	}

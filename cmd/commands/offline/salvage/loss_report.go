@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
 
@@ -34,6 +35,9 @@ func (w *whole) noteLossReport() error {
 	}
 	text := fmt.Sprintf("the salvage of node %d has given up %s", w.home().NodeID,
 		cmp.Or(strings.Join(parts, ", and "), "damaged parts of its write-ahead log"))
+	if w.rebuilt { // A lost change may have raised a retention.
+		text = image.Report(text, image.RetentionClause)
+	}
 	return w.changeHome(func(home *datadir.Dir) error { return home.NoteLoss(text) })
 }
 
