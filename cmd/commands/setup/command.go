@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -12,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 // Command is chronik-server init.
@@ -109,12 +109,10 @@ func (c *Command) next(plan *cluster) (lines []string) {
 	return append(lines, "chronik-server cluster status --wait 60s -F "+path("admin.properties"))
 }
 
+// shellWord quotes a path or an address, and keeps it from being taken for a flag.
 func shellWord(text string) string {
 	if strings.HasPrefix(text, "-") {
 		text = "./" + text
 	}
-	if regexp.MustCompile(`^[\w./:-]+$`).MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return spelling.ShellWord(text)
 }

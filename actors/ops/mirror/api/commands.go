@@ -3,6 +3,8 @@ package api
 import (
 	"slices"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 // CommandStart begins each command that an error offers. A backquote ends it.
@@ -13,14 +15,11 @@ func (c *Change) Command(action Action, flags ...string) string {
 	return CommandStart + ShellWords(slices.Concat([]string{string(action), c.Name}, c.Topics, flags)) + "`"
 }
 
-// ShellWords joins words so that a POSIX shell splits them again.
+// ShellWords joins words for a shell, and quotes those that need it.
 func ShellWords(words []string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:,=@%+-"
-	quoted := slices.Clone(words)
+	quoted := make([]string, len(words))
 	for i, word := range words {
-		if word == "" || strings.Trim(word, plain) != "" {
-			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
+		quoted[i] = spelling.ShellWord(word)
 	}
 	return strings.Join(quoted, " ")
 }
