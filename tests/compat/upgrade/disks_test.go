@@ -30,6 +30,9 @@ func TestDirectoriesOpenWholeWithFurtherDisks(t *testing.T) {
 		files, err := filepath.Glob(filepath.Join(r.dir, "node*.toml"))
 		must(t, err)
 		r.sharded = true
+		for _, file := range files {
+			must(t, node.FormatDisk(r.load(t, file).DataDirs))
+		}
 		c := r.start(t, files...)
 		described := c.awaitDescription(r.want, false)
 		client, err := c.endpoint.connect()

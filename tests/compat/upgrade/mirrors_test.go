@@ -91,11 +91,14 @@ func (e endpoint) checkMirror(ctx context.Context, name string, want map[string]
 	return nil
 }
 
-// losses returns the reports of loss, with a line for each.
+// losses returns the reports of loss, with a line for each. An unpacked recording is a copy, so it also has a
+// report that only suspends removals from the bucket.
 func (e endpoint) losses(ctx context.Context) (text string, err error) {
 	status, err := nodeapi.Over(e, 1).Status(ctx)
 	for _, loss := range status.Losses {
-		text += fmt.Sprintf("loss %d: %s\n", loss.ID, loss.Text)
+		if !loss.OnlySuspends() {
+			text += fmt.Sprintf("loss %d: %s\n", loss.ID, loss.Text)
+		}
 	}
 	return text, err
 }
