@@ -2,9 +2,11 @@ package join
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -87,6 +89,57 @@ func TestANodeThatHasLostTheJoinOfOthersWaitsForThemAndKeepsItsRecords(t *testin
 		}
 		reader.Close()
 	})
+}
+
+// A salvage that has forgotten the growth of a topic takes its replica for the only one.
+func TestANodeThatHasLostTheGrowthOfATopicGetsItsRecordsFromTheOthers(t *testing.T) {
+	for _, later := range [][]string{nil, {"on all nodes"}} {
+		t.Run(fmt.Sprint(len(later)), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				one, two, three := w.first(), w.node(2, "node-1"), w.node(3, "node-1")
+				serve(one)
+				one.creates("grown", 1, "1")
+				one.stores("grown", 0, "kept")
+				one.stores("grown", 0, landmark)
+				serve(one, two, three)
+				one.seesInSync("grown", 3)
+				for _, value := range later {
+					one.stores("grown", 0, value)
+				}
+				stop(two, three)
+				loseFromLandmark(one)
+				serve(one, two, three)
+				one.seesInSync("grown", 3)
+				time.Sleep(time.Minute)
+				one.stores("grown", 0, "new")
+				want := slices.Concat([]string{"kept", landmark}, later, []string{"new"})
+				for _, absent := range []*node{two, three, one} {
+					one.seesInSync("grown", 3)
+					stop(absent)
+					if got := w.valuesOf("grown", one, two, three); !slices.Equal(got, want) {
+						w.Errorf("without node %d: got %q, want %q", absent.NodeID, got, want)
+					}
+					serve(one, two, three)
+				}
+			})
+		})
+	}
+}
+
+// valuesOf returns the values that a consumer reads from a topic within a minute.
+func (w *world) valuesOf(topic string, seeds ...*node) (values []string) {
+	var addresses []string
+	for _, n := range seeds {
+		addresses = append(addresses, n.Addr())
+	}
+	reader := w.cluster.Client(w, kgo.SeedBrokers(addresses...), kgo.ConsumeTopics(topic))
+	defer reader.Close()
+	ctx, cancel := context.WithTimeout(w.Context(), time.Minute)
+	defer cancel()
+	for ctx.Err() == nil {
+		reader.PollFetches(ctx).EachRecord(func(r *kgo.Record) { values = append(values, string(r.Value)) })
+	}
+	return values
 }
 
 func TestAnOlderRetentionDeletesNothingUntilTheLossIsAcknowledged(t *testing.T) {
