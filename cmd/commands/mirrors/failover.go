@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -39,7 +40,8 @@ func (f *Failover) Run(s *session.Session, parsed *kong.Context) error {
 
 func (f *Failover) run(s *session.Session) error {
 	request := f.change(api.Failover)
-	request.Fence, request.Consistent, request.Drill = f.Fence, f.Consistent, f.Drill
+	request.Fence = f.Fence || !f.NoFence && !f.Drill // A node of release 0.5.0 fences only if it is asked to.
+	request.Consistent, request.Drill = f.Consistent, f.Drill
 	request.AsIs, request.AbandonSource, request.NoFence = f.AsIs, f.AbandonSource, f.NoFence
 	w, err := beginSwitch(s, request)
 	if err != nil {
@@ -63,7 +65,11 @@ func (f *Failover) run(s *session.Session) error {
 	if w.changed.Cut != nil && !(f.Drill && w.isCurrent()) {
 		if err := w.saveBeyondCut(); err != nil {
 			w.Note("These topics may have stopped. Repeat the command, or give it up with mirror resume.")
-			return err
+			if strings.Contains(err.Error(), api.CommandStart) {
+				return err
+			}
+			return fmt.Errorf("%w. To open the topics as they are, which can split a "+
+				"transaction, run %s", err, f.asIsCommand())
 		}
 	}
 	if err := w.send(); err != nil {
@@ -76,6 +82,17 @@ func (f *Failover) run(s *session.Session) error {
 		return s.Value(w.result())
 	}
 	return w.printLosses()
+}
+
+// asIsCommand returns this command in the form that needs neither a cut nor a topic for later records.
+func (f *Failover) asIsCommand() string {
+	request, flags := f.change(api.Failover), []string{"--as-is"}
+	if f.Drill {
+		flags = append(flags, "--drill")
+	} else if f.NoFence {
+		flags = append(flags, "--no-fence")
+	}
+	return request.Command(api.Failover, flags...)
 }
 
 func (w *switching) isCurrent() bool {

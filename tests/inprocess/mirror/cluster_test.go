@@ -94,6 +94,7 @@ type cluster struct {
 	login    []kgo.Opt
 	producer *kgo.Client
 	admin    *kadm.Client
+	sent     *bytes.Buffer // If it is set, it gets the requests to the admin API.
 }
 
 func (w *world) start(name string, size int, configure ...func(*testcluster.Node)) *cluster {
@@ -142,9 +143,23 @@ func (c *cluster) node() *nodeapi.Client {
 	client := nodeapi.At("http://127.0.0.1", adminKey, nil)
 	client.DialEachRequest(func(ctx context.Context, network, _ string) (net.Conn, error) {
 		at := slices.IndexFunc(c.Nodes, func(n *testcluster.Node) bool { return n.Running() != nil })
-		return c.Dial(ctx, network, c.Nodes[max(at, 0)].Config.Bind.Metrics)
+		conn, err := c.Dial(ctx, network, c.Nodes[max(at, 0)].Config.Bind.Metrics)
+		if err == nil && c.sent != nil {
+			conn = recordingConn{conn, c.sent}
+		}
+		return conn, err
 	})
 	return client
+}
+
+type recordingConn struct {
+	net.Conn
+	sent *bytes.Buffer
+}
+
+func (r recordingConn) Write(data []byte) (int, error) {
+	r.sent.Write(data)
+	return r.Conn.Write(data)
 }
 
 // tryWithin runs the command mirror with the words of a line, and returns all that it has printed.

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"bytes"
 	"path/filepath"
 	"testing"
 	"time"
@@ -118,5 +119,38 @@ func TestMissingPermissionsForAFailoverShowFromTheStart(t *testing.T) {
 		a.allow("mirror", kadm.NewACLs().Clusters(), kadm.OpClusterAction)
 		time.Sleep(70 * time.Second)
 		w.must(same(b.status().Notes, "[]"))
+	})
+}
+
+func TestAFailoverThatCannotSaveOffersAWayOn(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.start("a", 1), w.startGuarded("b", "")
+		a.create("debits", 1)
+		a.create("credits", 1)
+		a.transfer("first")
+		b.setUser("operator", secret)
+		b.follow(a, "--without acls,users")
+		b.awaitCut()
+		b.mirror("pause m credits")
+		time.Sleep(time.Second)
+		a.transfer("second")
+		b.expect("debits", "0:first 2:second")
+		a.kill()
+		b.connect(as("operator", secret)) // This user may neither read nor create a topic.
+		b.mirror(b.offered("failover m --yes", "--as-is"))
+		b.connect(as("root-b", "root"))
+		b.write("debits", "third")
+		b.expect("debits", "0:first 2:second 4:third")
+	})
+}
+
+// A node of release 0.5.0 does not fence by default, and may get the request during an upgrade.
+func TestAFailoverAsksForItsFence(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		a.kill()
+		b.sent = new(bytes.Buffer)
+		b.mirror("failover m --yes")
+		w.must(mentions(b.sent, `"fence":true`))
 	})
 }

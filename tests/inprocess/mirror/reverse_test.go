@@ -182,3 +182,16 @@ func TestAGroupThatWasDeletedAfterASwitchDoesNotReturn(t *testing.T) {
 		})
 	}
 }
+
+func TestASealThatOutlastsAReverseRefusesNoTopics(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pairWithPayments()
+		b.mirror("promote m --yes")
+		b.delete("payments")
+		a.mirror("reverse m --yes --from " + b.seeds())
+		a.mirror("promote m --yes")
+		a.mirror("remove m --yes")
+		a.expectSealed("payments")
+		a.create("new", 1)
+	})
+}

@@ -279,7 +279,24 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 		steps.Each(rules.Filter(a.plan.Topics, exists), site.Parallel, a.adopt)(c, done)
 	}
 	steps.InOrder(a.truncate(adoptions), forget, disown, a.revoke, forgetCut,
-		a.local.Submit(controller.SetMirror(*mirror)), forgetCut, adopt, a.returnOffsets)(c, done)
+		a.local.Submit(controller.SetMirror(*mirror)), forgetCut, adopt, a.endReservations,
+		a.returnOffsets)(c, done)
+}
+
+// endReservations lets a former source create topics for good. A topic that the other cluster has deleted, or
+// that the reverse leaves out, stays sealed, and would refuse new topics again once the mirror is removed.
+func (a *addition) endReservations(c *kit.Context, done steps.Done) {
+	reserves := func(state *image.Copy) bool {
+		return a.plan.Mirror.Reverses && state.Is(image.Sealed) && state.Reserved != nil &&
+			state.Cluster == a.plan.Mirror.Cluster
+	}
+	topics := rules.Filter(slices.Collect(a.local.Image().Topics()),
+		func(t *image.Topic) bool { return reserves(t.Copy) })
+	a.local.ChangeCopies(topics, func(_ *image.Topic, state *image.Copy) bool {
+		changes := reserves(state)
+		state.Reserved = nil
+		return changes
+	})(c, done)
 }
 
 // returnOffsets lets the groups of a former source follow those of the cluster that has taken over.
