@@ -267,8 +267,10 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	add("remove expired segments from the bucket", new(a.options.Node.RemovalProblem()))
 	health.Damaged, health.Findings = m.DamagedChunks, m.Findings
 	if m.Newest != nil {
-		if health.Newest = m.Newest.Name; m.Newest.NotPruned != "" {
-			add("remove old backups", new(errors.New(m.Newest.NotPruned)))
+		health.Newest = m.Newest.Name
+		// A suspension is a problem of its own, which ends before the next backup.
+		if cause := m.Newest.NotPruned; cause != "" && cause != archive.ErrSuspended.Error() {
+			add("remove old backups", new(errors.New(cause)))
 		}
 	}
 	return health

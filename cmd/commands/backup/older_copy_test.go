@@ -69,6 +69,22 @@ func TestABackupWhoseSegmentsWereRemovedAsOrphansTakesNoOthers(t *testing.T) {
 	})
 }
 
+func TestAnAcknowledgementEndsAllProblemsOfCopiedFiles(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c, onCopy := forkAt(t)
+		c.Kill()
+		time.Sleep(time.Second)
+		c = start(t, c.bucket, 1, onCopy)
+		time.Sleep(10 * time.Second)
+		says(t, c.backup().NotPruned, "cluster acknowledge")
+		time.Sleep(10 * time.Second)
+		says(t, c.problemsAt(1), "deletions are suspended")
+		c.acknowledge()
+		time.Sleep(10 * time.Second)
+		c.isHealthy(1)
+	})
+}
+
 func TestABackupKeepsItsChunksWhenTheClusterGoesBack(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c, onCopy := forkAt(t)
