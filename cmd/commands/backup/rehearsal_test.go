@@ -177,3 +177,37 @@ func TestAClusterIsRestoredUntilATime(t *testing.T) {
 		third.reads("orders", 0, 0, 11)
 	})
 }
+
+func TestARestoreUntilATimeIsRefusedIfTheNextBackupLacksATopicsRecords(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old, _ := running(t)
+		old.create("again", 1)
+		old.write("again", 0, 0, 3)
+		before, until := old.backup().Name, pauseAround()
+		old.delete("again")
+		old.create("again", 1)
+		old.trim("plain", 10)
+		after := old.backup().Name
+		old.Kill()
+
+		next := start(t, old.bucket, 1)
+		for _, want := range []string{"again, plain. --backup " + before, "--backup " + after + " --until"} {
+			next.fails(&Restore{From: old.bucket, Until: until, Yes: true}, want)
+		}
+		result[jobs.Report](next, &Restore{From: old.bucket, Until: until, Backup: after, DryRun: true})
+		result[jobs.Report](next, &Restore{From: old.bucket, Until: until, Backup: before, Yes: true})
+		next.reads("again", 0, 0, 3)
+		next.reads("plain", 0, 0, 10)
+	})
+}
+
+func TestTakingTheBucketAloneDoesNotPassForARestore(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old, _ := running(t)
+		old.Kill()
+		next := start(t, old.bucket, 1)
+		next.fails(&Restore{From: old.bucket, BucketOnly: true, Yes: true}, "this cluster has no topics")
+		result[jobs.Report](next, &Restore{From: old.bucket, BucketOnly: true, TakeOver: true, Yes: true})
+		next.fails(&Restore{From: old.bucket, Yes: true}, "a restore needs a new cluster")
+	})
+}

@@ -82,7 +82,8 @@ func (r *restore) backupsAround(ctx context.Context) (before, after *stored, err
 }
 
 // addDeletedSince adds the topics that were deleted between the last backup before RestoreOptions.Until and
-// the chosen one after it. Such a deletion is a common reason to go back.
+// the chosen one after it. Such a deletion is a common reason to go back. If a topic was instead emptied or
+// created again, neither backup has all records up to the time, and the operator has to choose.
 func (r *restore) addDeletedSince(ctx context.Context, p *planner) error {
 	if r.opts.Until.IsZero() {
 		return nil
@@ -99,12 +100,18 @@ func (r *restore) addDeletedSince(ctx context.Context, p *planner) error {
 		return fmt.Errorf("%w; --backup %s restores without the topics that only that one has", err, after.name)
 	}
 	later := p.backup.TopicsByID()
+	var gone, trimmed []string
 	for _, topic := range earlier.Topics {
 		sameName := func(t manifest.Topic) bool { return t.Name == topic.Name }
 		switch {
 		case later[topic.ID] != nil:
+			if some, whole := removedSince(&topic, later[topic.ID]); whole {
+				gone = append(gone, topic.Name)
+			} else if some {
+				trimmed = append(trimmed, topic.Name)
+			}
 		case slices.ContainsFunc(p.backup.Topics, sameName):
-			r.note("Another topic has had the name %s before; --backup %s restores that one.", topic.Name, before.name)
+			gone = append(gone, topic.Name)
 		default:
 			p.backup.Topics = append(p.backup.Topics, topic)
 			r.note("Topic %s was deleted after backup %s, and comes back from that one.", topic.Name, before.name)
@@ -116,7 +123,29 @@ func (r *restore) addDeletedSince(ctx context.Context, p *planner) error {
 			}
 		}
 	}
+	if len(gone) > 0 && r.opts.Backup == "" {
+		r.refusal.accepting.Backup = after.name.String()
+		r.refusal.add("backup %s lacks the records of topics that were emptied or created again around that time: "+
+			"%s. --backup %s has them, but not what was written since", after.name, named(gone), before.name)
+	}
+	if names := append(gone, trimmed...); len(names) > 0 {
+		r.note("Backup %s has records of these topics that were removed since: %s.", before.name, named(names))
+	}
 	return nil
+}
+
+// removedSince reports whether a later backup of a topic lacks some records of an earlier one, and whether
+// it lacks all of a partition.
+func removedSince(earlier, later *manifest.Topic) (some, whole bool) {
+	if !earlier.Covered {
+		return false, false
+	}
+	for index, was := range earlier.Partitions[:min(len(earlier.Partitions), len(later.Partitions))] {
+		if start := later.Partitions[index].Start; was.Start < min(start, was.End) {
+			some, whole = true, whole || was.End <= start
+		}
+	}
+	return some, whole
 }
 
 // planCopies ends the partitions at RestoreOptions.Until, and makes all topics load their records. The

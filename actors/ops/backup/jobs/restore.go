@@ -317,6 +317,10 @@ func (r *restore) earlier(ctx context.Context) (*Report, error) {
 		return nil, fmt.Errorf("this cluster is restored from %s already, but the report cannot be read: %w",
 			r.Store, err)
 	}
+	if report.Backup == nil && len(report.Topics) == 0 && len(report.Notes) == 0 {
+		return nil, fmt.Errorf("this cluster has taken %s over with --bucket-only; a restore needs a new cluster "+
+			"and the --backup of the old one, or --topic", r.Store)
+	}
 	report.State = Earlier
 	return report, nil
 }

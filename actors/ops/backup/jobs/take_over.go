@@ -91,13 +91,27 @@ func (r *restore) restoreBucketOnly(ctx context.Context) (*Report, error) {
 		return nil, errors.New("a restore was begun and is not complete; repeat its command first")
 	}
 	r.report.Topics = []*Topic{}
-	if err := r.checkOwner(ctx); err != nil {
+	if err := inOrder(ctx, r.checkOwner, r.checkNotEmpty); err != nil {
 		return nil, err
 	}
 	if err := r.concludePlan(); err != nil || r.opts.DryRun {
 		return r.report, err
 	}
 	return r.report, r.takeBucket(ctx)
+}
+
+// checkNotEmpty refuses to give the bucket to a new cluster that has restored nothing yet.
+func (r *restore) checkNotEmpty(ctx context.Context) error {
+	if r.isOwner() || r.opts.TakeOver || len(userTopics(r.Env.Image())) > 0 {
+		return nil
+	}
+	former, err := r.Store.prefix.FormerOwner(ctx, r.ownership)
+	if former == 0 && err == nil {
+		r.refusal.accepting.TakeOver = true
+		r.refusal.add("this cluster has no topics: it could not be restored afterwards, and its empty backups " +
+			"would be the newest ones. Without --bucket-only the command restores it and takes the bucket")
+	}
+	return err
 }
 
 // takeBucket makes this cluster the owner with the topics that it has.
