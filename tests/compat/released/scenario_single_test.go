@@ -65,6 +65,8 @@ func playTopics(s *scenario) {
 	s.run("topic create orders --if-missing --json")
 	s.run("topic create orders")
 	s.run("topic create archive remote.storage.enable=true --json")
+	s.run("topic create scratch remote.backup.enable=false") // So the reports of backups have an uncovered topic.
+	s.run("write scratch", "one")
 	s.run("topic set orders retention.ms=8d --partitions 3 --json")
 	s.run("write orders --json",
 		`{"partition":0,"key":"a","value":"text","time":"2020-01-02T03:04:05.000Z","headers":[{"key":"from","value":"shop"}]}`,
