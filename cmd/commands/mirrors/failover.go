@@ -47,6 +47,10 @@ func (f *Failover) run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
+	if !f.Consistent && !f.Drill && w.isUnchecked() {
+		return fmt.Errorf("%w. To go back to a cut, run %s. To open the topics as they are, which can split a "+
+			"transaction, run %s", errUnchecked, request.Command(api.Failover, "--consistent"), f.asIsCommand())
+	}
 	if f.Yes && w.changed.SourceGone { // Without a question in between, a second probe would only cost time.
 		w.request.AbandonSource = true
 	}
@@ -82,6 +86,14 @@ func (f *Failover) run(s *session.Session) error {
 		return s.Value(w.result())
 	}
 	return w.printLosses()
+}
+
+var errUnchecked = errors.New("the node runs an older version, which checks neither for a source that " +
+	"answers nor for transactions")
+
+// isUnchecked reports whether the node would open topics as they are without having been asked to.
+func (w *switching) isUnchecked() bool {
+	return !w.changed.Checked && !w.request.AsIs && len(w.following()) > 0
 }
 
 // asIsCommand returns this command in the form that needs neither a cut nor a topic for later records.
@@ -261,6 +273,10 @@ const removeRemark = "These topics stop following, and become writable as they a
 // Run removes the mirror.
 func (r *Remove) Run(s *session.Session, parsed *kong.Context) error {
 	w, err := beginSwitch(s, api.Change{Name: r.Name, Action: api.Remove, AsIs: r.AsIs})
+	if err == nil && w.isUnchecked() {
+		err = fmt.Errorf("%w. To open the topics as they are, run %s", errUnchecked,
+			w.request.Command(api.Remove, "--as-is"))
+	}
 	if err == nil {
 		err = w.confirmAndSend(r.Yes, "Remove the mirror "+r.Name, removeRemark)
 	}

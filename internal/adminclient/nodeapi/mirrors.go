@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -22,7 +23,12 @@ func (a *Client) AddMirror(ctx context.Context, request api.Add) (api.Plan, erro
 
 // ChangeMirror promotes, pauses or otherwise changes a mirror.
 func (a *Client) ChangeMirror(ctx context.Context, request api.Change) (api.Changed, error) {
-	return onMirrors[api.Changed](ctx, a, http.MethodPost, "/change", request)
+	changed, err := onMirrors[api.Changed](ctx, a, http.MethodPost, "/change", request)
+	if err != nil && request.AsIs && strings.Contains(err.Error(), `unknown field "as_is"`) {
+		request.AsIs, request.AbandonSource, request.NoFence = false, false, false // Release 0.5.0 implies them.
+		return a.ChangeMirror(ctx, request)
+	}
+	return changed, err
 }
 
 // ReadSource has the node read records from the source of a mirror.

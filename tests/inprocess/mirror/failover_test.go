@@ -57,6 +57,18 @@ func TestWithoutACutOnlyTopicsWithoutTransactionsAreOpened(t *testing.T) {
 	})
 }
 
+func TestWithoutACutAnOfflinePartitionMayHaveTransactions(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.start("a", 1), w.start("b", 3)
+		a.create("orders", 3)
+		b.follow(a, "--without cuts --replication-factor 1")
+		a.kill()
+		w.must(b.Nodes[2].Kill())
+		time.Sleep(30 * time.Second)
+		b.refuses("failover m --yes", "for transactions: its leader is not available", "--as-is")
+	})
+}
+
 func TestAnOldCutLeavesTheChoiceToTheOperator(t *testing.T) {
 	for flag, want := range map[string]string{"--consistent": "0:first", "--as-is": "0:first 2:second"} {
 		t.Run(flag, func(t *testing.T) {

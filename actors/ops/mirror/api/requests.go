@@ -179,6 +179,8 @@ func (c *Change) ReadOnlyBudget() time.Duration {
 type Changed struct {
 	Topics []string `json:"topics"` // that the change is about
 	Notes  []string `json:"notes,omitempty"`
+	// Checked says that the node has looked for what a Failover or Remove would lose.
+	Checked bool `json:"checked,omitempty"`
 	// SourceGone says that the source was probed, and has not answered.
 	SourceGone bool `json:"source_gone,omitempty"`
 	// Cut is what a failover goes back to. It is nil if no topic goes back.

@@ -101,6 +101,7 @@ func (w *change) command(flags ...string) string {
 
 // checkSourceGone is the step that fails if the source of a topic that still follows answers.
 func (w *change) checkSourceGone(c *kit.Context, done steps.Done) {
+	w.changed.Checked = true
 	if w.request.AbandonSource || w.request.Drill || len(w.following()) == 0 || w.isFrozenAtCut() {
 		done(c, nil)
 		return
@@ -145,7 +146,7 @@ func (w *change) checkNoTransactions() steps.Step {
 	return steps.InOrder(repeat(w.local.FindTransactions(places, found), func(bool) error {
 		for _, place := range places {
 			if _, isKnown := found[place]; !isKnown {
-				return fmt.Errorf("%s has no leader that tells whether it has transactions", place)
+				return fmt.Errorf("cannot check %s for transactions: its leader is not available", place)
 			}
 		}
 		return nil
