@@ -3,6 +3,7 @@ package syncer
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
@@ -74,6 +75,8 @@ func (r *round) watchFailedOver(c *kit.Context, done steps.Done) {
 		)(c, done)
 	}, func(c *kit.Context, done steps.Done) {
 		r.reportAndFence(c, watched, there, here, done)
+	}, func(c *kit.Context, done steps.Done) {
+		r.reportUncopied(c, watched, there, here, done)
 	})(c, func(c *kit.Context, _ error) { done(c, nil) })
 }
 
@@ -92,6 +95,8 @@ func (r *round) reportAndFence(c *kit.Context, topics []*image.Topic, there, her
 			if former, own := there.Of(place), here.Of(place); isSuperseded(former, own, cluster) {
 				isOpen, isChronik = true, former.Copy != nil
 				hasGrown = hasGrown || former.At > own.Copy.State.Fork.Offset
+			} else if place.Partition == 0 && hasNeverFollowed(former, own, cluster) {
+				isOpen, isChronik, hasGrown = true, former.Copy != nil, former.At > 0
 			}
 		}
 		switch source := r.survey.Topics[topic.Name]; {
@@ -117,6 +122,52 @@ func (r *round) reportAndFence(c *kit.Context, topics []*image.Topic, there, her
 	})
 }
 
+// reportUncopied reports the selected topics with records that the mirror has ended without, such as those
+// that a former source creates before its fence. After a reverse, that cluster may have topics of its own.
+func (r *round) reportUncopied(c *kit.Context, watched []*image.Topic, there, here site.Offsets,
+	done steps.Done,
+) {
+	current, selection := r.local.Image(), api.SelectionOf(&r.mirror)
+	isFormer := r.mirror.Ended && slices.ContainsFunc(site.PlacesOf(watched...), func(place site.Place) bool {
+		former := there.Of(place)
+		return isSuperseded(former, here.Of(place), current.ClusterID()) ||
+			former.Copy != nil && former.Copy.State.Phase == image.Sealed
+	})
+	var uncopied []*site.Topic
+	for name, source := range kit.InOrder(r.survey.Topics) {
+		topic := current.Topic(name)
+		isKnown := topic != nil && topic.Copy != nil || strings.Contains(name, api.SavedInfix)
+		if isFormer && !isKnown && source.Err == nil && selection.Selects(name) {
+			uncopied = append(uncopied, source)
+		}
+	}
+	steps.InOrder(r.source.Measure(uncopied, site.HighWatermark, there), steps.Now(func(*kit.Context) error {
+		var names []string
+		for _, source := range uncopied {
+			if takesRecords(source, there) {
+				names = append(names, source.Name)
+			}
+		}
+		if len(names) > 0 {
+			r.problems = append(r.problems, fmt.Sprintf("the former source has records of %s, which the mirror has "+
+				"not copied and does not fence; move the producers and the records here, and delete the topics there",
+				api.Few(names)))
+		}
+		return nil
+	}))(c, done)
+}
+
+// takesRecords reports whether a measured topic of the source has a writable partition that has had a record.
+func takesRecords(source *site.Topic, ends site.Offsets) bool {
+	for index := range int32(len(source.Leaders)) {
+		end := ends.Of(site.Place{Topic: source.Name, Partition: index})
+		if end.Err == nil && end.At > 0 && (end.Copy == nil || end.Copy.State.Phase == image.Writable) {
+			return true
+		}
+	}
+	return false
+}
+
 // isSuperseded reports whether a partition of the source is writable although its copy in a cluster has
 // forked from it. If the source has followed that cluster and has taken over again since, its terms are
 // higher.
@@ -130,4 +181,15 @@ func isSuperseded(former, own site.Offset, cluster string) bool {
 	state := &former.Copy.State
 	isOlder := state.Cluster != cluster || state.BaseTerm < own.Copy.State.BaseTerm
 	return state.Phase == image.Writable && isOlder
+}
+
+// hasNeverFollowed reports whether a partition of the source is writable, and neither it nor its copy in a
+// cluster has ever followed the other: the failover came before the copy had a leader. That tells nothing of
+// a partition which both clusters may have added later.
+func hasNeverFollowed(former, own site.Offset, cluster string) bool {
+	if former.Err != nil || own.Err != nil || own.Copy != nil && own.Copy.State.Cluster != "" {
+		return false
+	}
+	return former.Copy == nil ||
+		former.Copy.State.Phase == image.Writable && former.Copy.State.Cluster != cluster
 }
