@@ -171,7 +171,8 @@ func (r *round) copiesOf(cut *cuts.Cut) (topics []*image.Topic, isComplete bool,
 				return nil, false, nil
 			}
 		case topic != nil && topic.Copy.Is(image.Promoted):
-		case source != nil && errors.Is(CheckSource(source, current.ClusterID()), ErrFollowsThisCluster):
+		case source != nil && source.Configs != nil && // A round asks for the configs of only some topics.
+			errors.Is(CheckSource(source, current.ClusterID()), ErrFollowsThisCluster):
 		case r.topics[name] != "" || source == nil && r.began.UnixMilli() > cut.At,
 			topic != nil && topic.Copy.InDrill():
 			return nil, false, fmt.Errorf("topic %s is not copied", name)
