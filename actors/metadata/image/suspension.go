@@ -23,7 +23,7 @@ type Suspension struct {
 	topics    map[string]bool
 }
 
-// Keeps reports whether the retention of a topic is suspended.
+// Keeps reports whether the retention and the compaction of a topic are suspended.
 func (s Suspension) Keeps(topic string) bool { return s.Retention || s.topics[topic] }
 
 // SuspensionOf returns what the stored reports suspend, together with some that are yet to be stored. A

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -45,6 +46,7 @@ type world struct {
 
 	eraseAfter          time.Duration
 	eraseAfterIsDefault bool
+	suspension          image.Suspension
 }
 
 const rate = 1 << 20
@@ -71,7 +73,8 @@ func (w *world) start(system *kit.System) {
 	w.cleaner = system.Spawn("cleaner", Spec(Options{
 		Table: w.table, Log: zerolog.Nop(), Backlogs: &w.backlogs, Metrics: w.metrics,
 		EraseAfter: w.eraseAfter, EraseAfterIsDefault: w.eraseAfterIsDefault,
-		Pace: func() Pace { return *w.pace.Load() },
+		Pace:       func() Pace { return *w.pace.Load() },
+		Suspension: func() image.Suspension { return w.suspension },
 		ShardOf: func(replica *partition.Replica) Shard {
 			id := "disk1"
 			if strings.HasPrefix(replica.Topic, "disk2") {
@@ -209,6 +212,22 @@ func TestARestingLogFollowsItsTopic(t *testing.T) {
 	}
 	if got := skipUntil.View().Size(); got > size/10 {
 		t.Errorf("got %d bytes of %d, want a tenth at most", got, size)
+	}
+}
+
+func TestASuspensionStopsCompactionExceptInInternalTopics(t *testing.T) {
+	w := newWorld(t)
+	orders, offsets := w.host("orders", 1, true, 1000), w.host("__consumer_offsets", 2, true, 1000)
+	size := orders.View().Size()
+	for _, isSuspended := range []bool{true, false} {
+		w.suspension.Retention = isSuspended
+		w.cleaner.Tell(Look{})
+		for range 100 {
+			w.clock.Advance(100 * time.Millisecond)
+		}
+		if got := orders.View().Size(); (got == size) != isSuspended || offsets.View().Size() == size {
+			t.Errorf("suspended: %t: got %d and %d bytes of %d", isSuspended, got, offsets.View().Size(), size)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/pace"
 )
@@ -24,6 +25,9 @@ type Options struct {
 	// EraseAfterIsDefault says that nobody has asked for that bound. It then spares the logs whose dirty ratio
 	// is 1, which turns compaction off. With any lower ratio, a compaction may come at any time.
 	EraseAfterIsDefault bool
+	// Suspension returns the topics that are left alone, since their cleanup policy may be an older one. That of
+	// internal topics never changes. It may be nil.
+	Suspension func() image.Suspension
 }
 
 // deadlineOf returns the bound on the time until a record of a replica is compacted, or zero.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/pace"
@@ -43,7 +44,14 @@ func (a *cleaner) listLogs(now time.Time) {
 	for _, s := range a.shards {
 		s.replicas = nil
 	}
+	var suspension image.Suspension
+	if a.options.Suspension != nil {
+		suspension = a.options.Suspension()
+	}
 	a.options.Table.Each(func(topic *partition.Topic) bool {
+		if suspension.Keeps(topic.Name) && !image.IsInternal(topic.Name) {
+			return true
+		}
 		for _, replica := range topic.Replicas {
 			if replica == nil || !replica.Config().Compact || replica.Log() == nil {
 				continue

@@ -48,7 +48,7 @@ type Options struct {
 	Moved kit.Address
 	// RetentionInterval is the time between two retention sweeps.
 	RetentionInterval time.Duration
-	// Suspension returns the topics that a sweep leaves alone. It may be nil.
+	// Suspension returns the topics that a sweep and the cleaner leave alone. It may be nil.
 	Suspension func() image.Suspension
 	// ProducerExpiration returns how long the state of an idle producer is kept
 	// (producer.id.expiration.ms). If it is nil, DefaultProducerExpiration applies.
@@ -61,7 +61,7 @@ type Options struct {
 	EraseAfter time.Duration
 	// FindKeptFolders is called several times within EraseAfter. It may use the disk, and may be nil.
 	FindKeptFolders func()
-	// Cleaner configures log compaction, which nil disables. The manager sets its Table and EraseAfter.
+	// Cleaner configures log compaction, which nil disables. The manager sets the fields that both have.
 	Cleaner *cleaner.Options
 	Log     zerolog.Logger
 
@@ -137,6 +137,7 @@ func Spec(options Options) kit.Spec {
 	if options.Cleaner != nil {
 		compaction := *options.Cleaner
 		compaction.Table, compaction.EraseAfter = options.Table, options.EraseAfter
+		compaction.Suspension = options.Suspension
 		cleaning = cleaner.Spec(compaction)
 	}
 	return kit.Spec{
