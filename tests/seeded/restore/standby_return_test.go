@@ -12,12 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 )
 
-// errUnreported marks two clusters that both take records without a report.
-var errUnreported = errors.New("the former source takes records unreported")
+// errUnreported marks two clusters that both take records, although a failover has to fence one.
+var errUnreported = errors.New("the former source is not fenced")
 
 // stray is a client of a cluster that is not in charge. No consumer of the bank may ever get its records.
 type stray struct {
@@ -99,30 +97,19 @@ func (c *clusterState) missing() (missing []*entry) {
 
 // bringBack starts the former source with a client that still has its address, and reverses it. All records
 // that it has acknowledged must then be in the bank's topics, or saved. copied has the topics of the failover.
-func (p *pair) bringBack(missing []*entry, copied map[string]int32, fences bool) {
+func (p *pair) bringBack(missing []*entry, copied map[string]int32) {
 	former := p.standby
 	sleep(p.ctx, between(p.random, 0, 2*time.Second))
 	former.startStopped()
 	writer := p.newStray(former)
 	defer writer.close()
-	if fences {
-		former.await(func() error {
-			if err := writer.write(); !errors.Is(err, kerr.NotEnoughReplicas) {
-				return fmt.Errorf("%w, despite the fence: %v", errUnreported, err)
-			}
-			return nil
-		})
-		p.count("former source fenced")
-	} else if chance(p.random, 70) {
-		former.await(writer.write)
-		p.site.awaitStatus(former, func(mirror api.Mirror) error {
-			if !strings.Contains(fmt.Sprint(mirror.Problems), "the former source has records") {
-				return errUnreported
-			}
-			return nil
-		})
-		p.count("former source reported")
-	}
+	former.await(func() error {
+		if err := writer.write(); !errors.Is(err, kerr.NotEnoughReplicas) {
+			return fmt.Errorf("%w: %v", errUnreported, err)
+		}
+		return nil
+	})
+	p.count("former source fenced")
 	if _, isCopied := copied[branchTopic]; !isCopied && former.layout()[branchTopic] > 0 {
 		p.logf("delete %s, which only %s has", branchTopic, former.name)
 		former.await(func() error {

@@ -150,6 +150,23 @@ func (s *site) mirror(line string) {
 	})
 }
 
+// offered returns the words after "mirror" of the command with a flag that the refusal of a line offers.
+func (s *site) offered(line, flag string) (command string) {
+	s.await(func() error {
+		output, err := s.tryMirror(s.bank.ctx, line)
+		if s.bank.logf("%s: mirror %s\n  %v", s.name, line, err); err == nil {
+			failf("%s: mirror %s is not refused:\n%s", s.name, line, output)
+		}
+		for _, rest := range strings.Split(err.Error(), api.CommandStart)[1:] {
+			if command, _, _ = strings.Cut(rest, "`"); strings.Contains(command, flag) {
+				return nil
+			}
+		}
+		return fmt.Errorf("the refusal does not offer %s: %w", flag, err)
+	})
+	return command
+}
+
 // await repeats a check until it finds nothing wrong, for a minute and at least a few times.
 func (s *site) await(check func() error) {
 	for began, failures := time.Now(), 0; ; sleep(s.bank.ctx, 500*time.Millisecond) {

@@ -16,7 +16,7 @@ import (
 // standbyOutcomes occur many times in fullSeeds runs of the mirrored bank.
 var standbyOutcomes = []string{
 	"planned switch", "consistent failover", "failover as it is", "drill", "consistent drill", "outage of hours",
-	"group rewound", "former source reported", "former source fenced", "record saved", "command interrupted",
+	"group rewound", "source that answers", "former source fenced", "record saved", "command interrupted",
 	"a topic is truncated at the fork", "cluster of three", "node restarted",
 }
 
@@ -169,7 +169,7 @@ func (p *pair) switchAsPlanned() {
 	length := between(p.random, 0, 3*time.Second)
 	waits := []func(){p.site.disturbFor(length, false), p.standby.disturbFor(length, false)}
 	p.hurry()
-	p.standby.mirror("promote --yes " + p.site.name + choose(p.random, "", " --read-only-for 20s"))
+	p.standby.mirror("promote --yes " + p.site.name)
 	p.closeSite()
 	for _, wait := range waits {
 		wait()
@@ -214,7 +214,8 @@ func (p *pair) drill() {
 	standby.mirror("discard --yes " + source)
 }
 
-// failOver loses the source while the standby is behind, and later brings it back with its clients.
+// failOver loses the source while the standby is behind, and later brings it back with its clients. A
+// failover that is not consistent takes the flag that its refusal offers while the source still answers.
 func (p *pair) failOver(consistent bool) {
 	source, line := p.site, "failover --yes "+p.site.name
 	if chance(p.random, 50) {
@@ -225,21 +226,25 @@ func (p *pair) failOver(consistent bool) {
 	p.hurry()
 	sleep(p.ctx, between(p.random, 0, 200*time.Millisecond))
 	p.closeSite()
-	source.kill()
-	if heal(); chance(p.random, 15) {
+	answers := !consistent || chance(p.random, 25)
+	if !answers {
+		source.kill()
+	}
+	if heal(); answers {
+		p.count("source that answers")
+		flag := map[bool]string{true: "--abandon-source", false: "--as-is"}[consistent]
+		line = p.standby.offered(line, flag)
+	}
+	if answers && chance(p.random, 50) {
+		source.kill()
+	} else if !answers && chance(p.random, 20) {
 		p.letHoursPass(p.standby)
-	}
-	fences := chance(p.random, 60)
-	if !fences {
-		line += " --no-fence"
-	}
-	if !consistent {
-		line += " --as-is"
 	}
 	p.count(map[bool]string{true: "consistent failover", false: "failover as it is"}[consistent])
 	wait := p.standby.disturbFor(between(p.random, 0, 3*time.Second), false)
 	p.standby.mirror(line)
 	wait()
+	p.standby.mirror("limit " + source.name + " unlimited") // A later reverse would keep the limit.
 	p.flip()
 	found := p.site.readState()
 	found.auditFailedOver(p.safe, consistent, false)
@@ -248,5 +253,5 @@ func (p *pair) failOver(consistent bool) {
 		p.open()
 		p.hurry()
 	}
-	p.bringBack(missing, copied, fences)
+	p.bringBack(missing, copied)
 }

@@ -160,8 +160,8 @@
 // mirror-seeds runs 1,000. The standby reaches the source through its listeners (mirror_transport_test.go).
 // An operator adds a mirror and switches there and back twice, each time by promote or by failover at a
 // random moment, and then reverses the mirror. Some promotions are given up or overtaken by a failover.
-// A diverged topic is truncated or deleted, and some turns begin with a drill. TestStandby of package restore
-// has the consistent failover, whose cuts need goroutines.
+// A diverged topic is truncated or deleted, and some turns begin with a drill. A failover has a flag only
+// after a refusal that offers it, and the simulation takes the source's cuts (mirror_cuts_test.go).
 // Idempotent and transactional producers write to both clusters all the time, a group commits offsets, log
 // starts move, and one topic is compacted.
 //
@@ -177,6 +177,7 @@
 //	after a switch      No transaction of the source is open, and each partition takes records.
 //	after a promotion   The copy has all records and offsets. The former source takes no further record, and
 //	                    follows from where it ended.
+//	after a failover    The former source is fenced. Without --as-is, each transaction is whole or absent.
 //	at the end          The mirror is current without a problem, and both clusters give consumers the same.
 //
 // # Damage and salvage

@@ -117,6 +117,44 @@ func (p *sitePair) checkForks(status api.Mirror, planned bool) {
 	}
 }
 
+// checkWhole checks that a failover has left each transaction whole or absent.
+func (s *mirrorSite) checkWhole(status api.Mirror) {
+	forks := map[history.Place]int64{}
+	for place, one := range partitionsIn(status) {
+		if one.Fork != nil {
+			forks[place] = int64(one.Fork.Offset)
+		}
+	}
+	if len(status.Topics) > 0 && !status.Topics[0].CutAt.IsZero() {
+		s.exposure[failoversToCut]++
+	}
+	split := s.splitTransaction(forks)
+	s.expect(split == nil, "the failover at %v has split the transaction %+v", forks, split)
+}
+
+// checkFenced waits until a former source is read-only, and checks that it then acknowledges no new record.
+func (s *mirrorSite) checkFenced() {
+	ends := map[history.Place]int64{}
+	s.pair.insist("the former source is fenced", func() string {
+		s.eachReplica(func(place history.Place, r *partition.Replica) {
+			if r.CopyState().Phase == image.Sealed {
+				ends[place] = int64(r.View().End())
+			}
+		})
+		if len(ends) < len(s.places) {
+			return fmt.Sprint("the sealed partitions are only ", ends)
+		}
+		return ""
+	})
+	s.exposure[fences]++
+	s.pass(2 * time.Second)
+	for _, place := range s.places {
+		for _, ack := range s.logOf(place).acks {
+			s.expect(ack.Offset < ends[place], "%s has taken %v despite its fence", nameOf(place), ack)
+		}
+	}
+}
+
 // checkAcks checks that a site has what it has acknowledged, which a clash of producer ids would prevent.
 func (s *mirrorSite) checkAcks() {
 	for _, place := range s.places {

@@ -133,7 +133,7 @@ func (p *sitePair) loseTail() {
 		n.restart(0)
 	}
 	p.copyFailedAgain(s.now)
-	source.lostLogs, p.rewinding = nil, false
+	source.lostLogs, p.rewinding, p.firstWhole = nil, false, len(source.ledger.transactions)
 	source.compactAfter(0)
 }
 

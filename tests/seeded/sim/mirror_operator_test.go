@@ -146,6 +146,7 @@ func (p *sitePair) follow(reverses bool) {
 		p.standby.logOf(place).final = 0
 	}
 	p.following, p.source.stepRisk, p.standby.stepRisk = true, 0, 0
+	p.firstWhole = len(p.world.ledger.transactions)
 }
 
 func (p *sitePair) tryAdding(request api.Add) (obstacle string) {
@@ -211,20 +212,18 @@ func (p *sitePair) switchOver() {
 	if s.chance(0.2) {
 		p.interruptPromotion()
 	}
-	planned := s.chance(0.5)
-	if p.following = false; planned {
+	if p.following = false; s.chance(0.5) {
 		p.promote()
-	} else {
-		p.failOver()
+		p.finishSwitch(true, committed)
+		return
 	}
-	p.finishSwitch(planned, committed)
+	p.failOver()
 }
 
 // finishSwitch waits until all partitions of the standby are writable, checks them, and swaps the roles. A
 // planned switch has to bring the offsets that were committed before it.
-func (p *sitePair) finishSwitch(planned bool, committed map[history.Place]int64) {
+func (p *sitePair) finishSwitch(planned bool, committed map[history.Place]int64) (status api.Mirror) {
 	source, standby := p.source, p.standby
-	var status api.Mirror
 	p.insist("all partitions are writable", func() (obstacle string) {
 		status, obstacle = standby.status()
 		for place, one := range partitionsIn(status) {
@@ -235,7 +234,7 @@ func (p *sitePair) finishSwitch(planned bool, committed map[history.Place]int64)
 		return obstacle
 	})
 	if p.world.broken != nil {
-		return
+		return status
 	}
 	p.checkForks(status, planned)
 	if planned {
@@ -243,6 +242,7 @@ func (p *sitePair) finishSwitch(planned bool, committed map[history.Place]int64)
 	}
 	clear(source.consumer.acked)
 	p.source, p.standby = standby, source
+	return status
 }
 
 // interruptPromotion begins a promotion. It is then given up, or left for the next command to meet.
@@ -298,17 +298,54 @@ func (p *sitePair) drill() {
 	p.following, standby.stepRisk = true, 0
 }
 
+// failOver begins without a flag, and takes one only from a refusal. Most operators prefer any other to
+// --as-is.
 func (p *sitePair) failOver() {
 	s := p.world.scheduler
 	p.world.exposure[failovers]++
 	if s.chance(0.5) {
-		p.source.cutOff(p.source.nodes, s.between(2*time.Second, 6*time.Second))
+		p.source.cutOff(p.source.nodes, s.between(2*time.Second, 12*time.Second))
 		p.world.pass(s.between(0, 2*time.Second))
 	}
-	request := api.Change{Action: api.Failover}
+	request, isCareful := api.Change{Name: mirrorName, Action: api.Failover}, s.chance(0.75)
 	p.insist("the failover is stored", func() string {
-		obstacle := p.standby.change(request) // A simulated source gives no cuts, and may answer.
-		request.AsIs = request.AsIs || strings.Contains(obstacle, "--as-is")
+		obstacle := p.standby.tryFailover(request)
+		switch offers := func(flag string) bool { return strings.Contains(obstacle, flag) }; {
+		case isCareful && offers("--abandon-source") && !request.AbandonSource:
+			request.AbandonSource = true
+		case isCareful && offers("--consistent") && !request.Consistent:
+			request.Consistent = true
+		case offers("--as-is"):
+			request.AsIs, request.Consistent = true, false
+		}
 		return obstacle
 	})
+	status := p.finishSwitch(false, nil)
+	if request.AsIs {
+		p.world.exposure[failoversAsIs]++
+	} else {
+		p.source.checkWhole(status)
+	}
+	if s.chance(0.5) { // Otherwise the reverse may come before the fence.
+		p.standby.checkFenced()
+	}
+}
+
+// tryFailover sends the requests of the command mirror failover --yes, and saves no records.
+func (s *mirrorSite) tryFailover(request api.Change) (obstacle string) {
+	trial := request
+	trial.DryRun = true
+	changed, obstacle := operate[api.Changed](s, trial)
+	request.AbandonSource = request.AbandonSource || changed.SourceGone
+	if obstacle == "" && changed.Cut != nil {
+		freeze := request
+		freeze.Action = api.Freeze
+		if changed, obstacle = operate[api.Changed](s, freeze); changed.Cut != nil {
+			request.CutAt = changed.Cut.At.UnixMilli()
+		}
+	}
+	if obstacle != "" {
+		return obstacle
+	}
+	return s.change(request)
 }

@@ -25,6 +25,9 @@ const (
 	promotions          = "promotion"
 	promotionsEnded     = "promotion that is given up"
 	failovers           = "failover"
+	failoversToCut      = "failover that goes back to a cut"
+	failoversAsIs       = "failover that is refused, and opens the topics as they are"
+	fences              = "former source that is fenced"
 	abortsAtFork        = "transaction that a failover aborts"
 	returnsInPlace      = "topic that goes on where it ended"
 	returnsByCopy       = "diverged topic that is copied again"
@@ -37,7 +40,7 @@ const (
 // mirrorSituations is like seedsToMeet.
 var mirrorSituations = map[string]int{
 	promotions: 4, failovers: 4, returnsInPlace: 4, returnsByTruncation: 4, agesChecked: 4,
-	returnsByCopy: 40, drills: 40,
+	returnsByCopy: 40, drills: 40, failoversToCut: 40, failoversAsIs: 40, fences: 40,
 	promotionsEnded: 40, abortsAtFork: 40, divergencesFound: 40,
 }
 
@@ -95,6 +98,8 @@ type sitePair struct {
 	rewinding bool                    // the source is about to lose its tail, or the standby has yet to notice
 	trimmed   map[history.Place]int64 // the highest log start that a client has asked for
 	clients   []client
+	// firstWhole is the first transaction of the ledger that no earlier switch or lost tail can have split.
+	firstWhole int
 	// openEnds has the ends at which partitions were compared for the way back while they still took records.
 	openEnds map[history.Place]protocol.Offset
 }

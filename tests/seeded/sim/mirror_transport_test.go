@@ -114,6 +114,7 @@ func (c *sourceConn) request(one exchange, version int16) {
 	c.sent++
 	frame := kmsg.NewRequestFormatter().AppendRequest(nil, one.Request, c.sent)
 	waiting := poll{c.sent, one.Request, func(response kmsg.Response) {
+		c.world.site.maybeAddCut(one.Request, response)
 		c.cross(&c.in, func() { c.onResponse(response) })
 	}}
 	c.cross(&c.out, func() {
