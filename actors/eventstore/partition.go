@@ -26,6 +26,7 @@ type partition struct {
 	mu              sync.Mutex // never held during a request
 	index           index
 	next            int64 // the index covers all records before this offset
+	skippedTo       int64 // where the last offsets ended that the broker has skipped
 	advanced        time.Time
 	pending         map[int64]*outcome // the writes in progress, by record id
 	checkpointed    int64              // the offset that the latest known checkpoint reaches
@@ -148,7 +149,9 @@ func (p *partition) readTo(end int64) error {
 			p.maybeApply(r, raw.Offset)
 		}
 		if reached := p.position(); reached < next {
-			return fmt.Errorf("%w: %s has no record at offset %d", ErrGap, p.events, reached)
+			if err := p.passSkippedOffsets(reached, end); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -167,7 +167,11 @@ func (p *Preparer) prepareCopied(r AppendCopied) applier.Prepared {
 	if r.Batch.IsControl() { // This leader may have found the transaction open.
 		p.known.ended(partitionlog.TransactionMarker{ProducerID: r.Batch.ProducerID()})
 	}
-	prepared := p.stamp(r.Batch, copyEpoch(p.baseTerm, p.epoch, p.latest))
+	epoch := copyEpoch(p.baseTerm, p.epoch, p.latest)
+	if r.Forked {
+		epoch = p.epoch
+	}
+	prepared := p.stamp(r.Batch, epoch)
 	p.copy.took(r.Batch)
 	return prepared
 }

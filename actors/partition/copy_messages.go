@@ -17,6 +17,7 @@ type AppendCopied struct {
 	// With image.Importing a writable partition takes it too.
 	During  image.CopyPhase
 	Session uint64 // from Followed, with image.Following; the batch then has CopyState.SourceEpoch
+	Forked  bool   // the batch follows the records of the other log, so it gets the leader's own epoch
 }
 
 // Follow is the request of a group.Propose with which a fetcher takes a following partition over. It ends

@@ -12,10 +12,10 @@ import (
 type Baseline struct {
 	Start protocol.Offset // the log start offset
 
-	// Owner and Group wrote the records that the backup itself has, from offset Saved on. Owner is 0 if the
-	// backup does not cover the partition.
-	Owner, Group uint32
-	Saved        protocol.Offset
+	// Owner and Group wrote the records that the backup itself has, from offset Saved up to SavedEnd. Owner is
+	// 0 if the backup does not cover the partition.
+	Owner, Group    uint32
+	Saved, SavedEnd protocol.Offset
 	// Last is the newest segment that the partition had, if the backup covers it and names that segment.
 	Last partitionlog.RemoteID
 
@@ -24,9 +24,21 @@ type Baseline struct {
 	Limit   protocol.Offset
 }
 
-// Adopts reports whether a restored partition takes over a segment where it is.
-func (b Baseline) Adopts(id partitionlog.RemoteID) bool {
-	return id.End > b.Start && (!b.Limited || id.End <= b.Limit)
+// Adopted returns those of the inspected segments that a restored partition takes over where they are.
+//
+// Records can only be appended after the adopted segments. So these end before a gap that the backup's own
+// records fill, which is left when records are deleted after the backup and before their upload.
+func (b Baseline) Adopted(inspected []partitionlog.RemoteSegment) (adopted []partitionlog.RemoteSegment) {
+	next := b.Start
+	for _, s := range inspected {
+		if b.Limited && s.End > b.Limit || max(next, b.Saved) < min(s.Base, b.SavedEnd) {
+			break
+		}
+		if s.End > b.Start {
+			adopted, next = append(adopted, s), s.End
+		}
+	}
+	return adopted
 }
 
 // compareWriter is positive if a segment has a later writer than the backup's records, and negative if an

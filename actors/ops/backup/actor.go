@@ -330,6 +330,9 @@ func (a *Actor) noteRestore(c *kit.Context, one *job, m finished) {
 		c.Log().Error().Err(m.err).Stringer("bucket", a.options.Node.Store).Msg("cannot restore the cluster")
 	case len(topics) > 0:
 		c.Log().Info().Strs("topics", topics).Msg("topics are restored")
+		if a.options.Interval() > 0 { // A second restore learns from this backup which offsets are used.
+			a.add(c, &job{Task: Task{Kind: Write}})
+		}
 	case report.State == jobs.Restored:
 		c.Log().Info().Str("bucket", report.Bucket).Int("topics", len(report.Topics)).Msg("cluster is restored")
 		a.monitor.since = c.Now()

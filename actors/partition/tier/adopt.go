@@ -38,10 +38,8 @@ func (e *partitionTask) adopt(ctx context.Context) (err error) {
 	list := archive.SegmentList{
 		Kind: archive.Adopted, Owner: e.ownership.Owner, Group: uint32(r.Group), End: start,
 	}
-	for _, s := range found.Segments {
-		if backup.Adopts(s.RemoteID) {
-			list.Segments, list.End = append(list.Segments, s.RemoteID), s.End
-		}
+	for _, s := range backup.Adopted(found.Segments) {
+		list.Segments, list.End = append(list.Segments, s.RemoteID), s.End
 	}
 	if list, err = list.Put(ctx, b, archive.Folder(e.ownership.Root, r.Origin())); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -56,7 +57,9 @@ func removesOnlyAdoptedSegments(t *testing.T, listed bool) {
 	wantLeft := func(after string, parts ...[]string) {
 		t.Helper()
 		c.must(backoff.Sleep(c.ctx, 8*time.Second))
-		got := slices.DeleteFunc(c.files("/topics/"), func(name string) bool { return filepath.Ext(name) == ".list" })
+		got := slices.DeleteFunc(c.files("/topics/"), func(name string) bool {
+			return filepath.Ext(name) == ".list" || strings.Contains(filepath.Base(name), "-2-") // the skipped offsets
+		})
 		if want := slices.Concat(parts...); !slices.Equal(got, want) {
 			t.Fatalf("after %s the bucket has %v, want %v", after, got, want)
 		}

@@ -31,7 +31,7 @@ func TestATopicThatWasRestoredToACutGetsPartitionsAfterItsBackupIsRemoved(t *tes
 	})
 }
 
-func TestLeftOutRecordsCanBeCopiedAfterTheirOffsetsAreUsedAgain(t *testing.T) {
+func TestLeftOutRecordsCanBeCopiedAfterTheTopicHasGoneOn(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		old := start(t, t.TempDir(), 1)
 		old.create("opted-out", 1, tiered, "remote.backup.enable=false")
@@ -44,7 +44,7 @@ func TestLeftOutRecordsCanBeCopiedAfterTheirOffsetsAreUsedAgain(t *testing.T) {
 		next := start(t, old.bucket, 1)
 		says(t, notes(next.restore()), "1 of late, 1 of opted-out")
 		for _, topic := range []string{"opted-out", "late"} {
-			next.upload(topic, 0, 0, 1)
+			next.upload(topic, 0, gap+2, gap+3)
 			next.restoreTopic(Restore{As: "copy-of-" + topic, Backup: name, Newest: true}, topic)
 			next.holds("copy-of-"+topic, "transfer")
 		}
@@ -63,13 +63,13 @@ func TestSegmentsOfALaterClusterAreNotLeftOutInSilence(t *testing.T) {
 		first.Kill()
 		second := start(t, first.bucket, 1)
 		second.restore()
-		second.upload("clicks", 0, 2, 7)
+		second.upload("clicks", 0, gap+2, gap+7)
 		second.Kill()
 
 		third := start(t, first.bucket, 1)
 		report := result[jobs.Report](third, &Restore{From: third.bucket, Backup: name, Yes: true})
 		has(t, report, "clicks", 0, "0 to 2")
-		says(t, notes(report), "5 of clicks", "--backup none")
+		says(t, notes(report), fmt.Sprint(gap+5, " of clicks"), "--backup none")
 	})
 }
 

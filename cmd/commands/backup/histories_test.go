@@ -94,18 +94,18 @@ func TestALateSegmentDoesNotReplaceBackedUpRecords(t *testing.T) {
 				b := start(t, a.bucket, 1, func(s *config.Config) { s.Remote.Lag = time.Hour })
 				has(t, b.restore(), "orders", 0, "0 to 10")
 				arrive()
-				b.write("orders", 0, 10, 15)
+				b.write("orders", 0, gap+10, gap+15)
 				b.backup()
 				result[jobs.Report](b, &Backup{Action: "verify"})
 				if !whole {
-					has(t, b.restoreTopic(Restore{As: "copy"}, "orders"), "copy", 0, "0 to 15")
-					b.reads("copy", 0, 0, 15)
+					has(t, b.restoreTopic(Restore{As: "copy"}, "orders"), "copy", 0, fmt.Sprint("0 to ", gap+15))
+					b.reads("copy", 0, 0, gap+15, skipped(10, 10))
 					return
 				}
 				b.Kill()
 				c := start(t, a.bucket, 1)
-				has(t, c.restore(), "orders", 0, "0 to 15")
-				c.reads("orders", 0, 0, 15)
+				has(t, c.restore(), "orders", 0, fmt.Sprint("0 to ", gap+15))
+				c.reads("orders", 0, 0, gap+15, skipped(10, 10))
 			})
 		})
 	}
@@ -140,7 +140,7 @@ func TestACoveredTopicWithoutItsSegmentsIsRefused(t *testing.T) {
 	})
 }
 
-func TestAChunkBetweenSegmentsComesBackOnlyWithASingleTopic(t *testing.T) {
+func TestAChunkBetweenSegmentsComesBack(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		a := start(t, t.TempDir(), 1)
 		a.create("orders", 1, tiered)
@@ -154,10 +154,14 @@ func TestAChunkBetweenSegmentsComesBackOnlyWithASingleTopic(t *testing.T) {
 		a.Kill()
 		a.hide(a.segment(10, ""))
 		b := start(t, a.bucket, 1)
-		b.fails(&Backup{Action: "verify"}, "offsets 10-19")
-		b.fails(&Restore{From: a.bucket, Yes: true}, "offsets 10-19")
-		b.restoreTopic(Restore{}, "orders")
+		result[jobs.Report](b, &Backup{Action: "verify"})
+		has(t, b.restore(), "orders", 0, "0 to 30")
 		b.reads("orders", 0, 0, 30)
+		b.backup()
+		b.Kill()
+		c := start(t, a.bucket, 1)
+		c.restore()
+		c.reads("orders", 0, 0, 30)
 	})
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
@@ -196,6 +197,12 @@ func (c *cluster) upload(topic string, partition int32, from, to int64) {
 	})
 }
 
+// gap is the number of offsets that a restore skips.
+const gap = partition.SkippedOffsets
+
+// skipped returns the gap of a partition whose records end at one offset, and had reached another.
+func skipped(end, reached int64) jobs.Range { return jobs.Range{Start: end, End: reached + gap} }
+
 // reads checks that a partition begins with these records.
 func (c *cluster) reads(topic string, partition int32, from, to int64, gaps ...jobs.Range) {
 	c.t.Helper()
@@ -203,7 +210,7 @@ func (c *cluster) reads(topic string, partition int32, from, to int64, gaps ...j
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {partition: kgo.NewOffset().AtStart()}}))
 	defer reader.Close()
 	for next := from; next < to; {
-		fetches := reader.PollRecords(c.ctx, int(to-next))
+		fetches := reader.PollRecords(c.ctx, int(min(to-next, 1000)))
 		c.must(fetches.Err())
 		for _, one := range fetches.Records() {
 			if one.Offset != next || string(one.Value) != fmt.Sprint(next) {

@@ -49,10 +49,10 @@ func TestABackupKeepsItsSegmentsWhenTheClusterGoesBack(t *testing.T) {
 		c = start(t, c.bucket, 1)
 		result[jobs.Report](c, &Restore{From: c.bucket, Backup: written.Name, Yes: true})
 		c.reads("orders", 0, 0, 20)
-		c.upload("orders", 0, 20, 30)
+		c.upload("orders", 0, gap+20, gap+30)
 		c.backup()
 		c.restoreTopic(Restore{As: "second"}, "orders")
-		c.reads("second", 0, 0, 30)
+		c.reads("second", 0, 0, gap+30, skipped(20, 20))
 	})
 }
 

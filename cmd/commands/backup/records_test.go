@@ -99,7 +99,7 @@ func TestCompactedTopicsComeBackWithTheirOffsets(t *testing.T) {
 		next.Restart()
 		next.reads("state", 0, 3, 10)
 		next.reads("state", 1, 0, 10)
-		next.write("state", 2, 10, 11)
+		next.write("state", 2, gap+10, gap+11)
 		next.reads("opted-in", 0, 0, 4)
 	})
 }
@@ -316,10 +316,10 @@ func TestOfTopicsWithOneNameTheNewestComesBackAndOnlyTheOperatorRemovesTheOthers
 		})
 		says(t, fmt.Sprint(err), "have changed since they were listed")
 		removed := result[jobs.Orphans](next, &Backup{Action: "orphans", Remove: true, Yes: true})
-		if got := next.files(".log"); len(removed.Objects) != 2*(generations-1)+3 || len(got) != 2 {
-			t.Errorf("removed %v and left %v, want one segment and one chunk left", removed.Objects, got)
+		if got := next.files(".log"); len(removed.Objects) != 2*(generations-1)+3 || len(got) != 3 {
+			t.Errorf("removed %v and left %v, want one segment, the skipped offsets and one chunk left", removed.Objects, got)
 		}
-		has(t, result[jobs.Report](next, &Backup{Action: "verify"}), "state", 0, "0 to 20")
+		has(t, result[jobs.Report](next, &Backup{Action: "verify"}), "state", 0, fmt.Sprint("0 to ", gap+20))
 		next.reads("orders", 0, 0, generations)
 	})
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -89,8 +90,8 @@ func TestARehearsalChangesNothingInTheBucket(t *testing.T) {
 		if report := result[jobs.Report](next, rehearse); report.State != jobs.Rehearsed {
 			t.Errorf("got the state %q, want a rehearsal", report.State)
 		}
-		next.write("orders", 0, 10, 12)
-		next.reads("orders", 0, 0, 12)
+		next.write("orders", 0, gap+10, gap+12)
+		next.reads("orders", 0, 0, gap+12, skipped(10, 10))
 		next.reads("plain", 0, 0, 10)
 		next.isAt("billing", "orders", 0, 4)
 		time.Sleep(15 * time.Second)
@@ -101,10 +102,10 @@ func TestARehearsalChangesNothingInTheBucket(t *testing.T) {
 		live.Kill()
 
 		result[jobs.Report](next, &Restore{From: live.bucket, BucketOnly: true, Yes: true})
-		next.upload("orders", 0, 12, 14)
+		next.upload("orders", 0, gap+12, gap+14)
 		next.backup()
 		next.restoreTopic(Restore{As: "copy"}, "orders")
-		next.reads("copy", 0, 0, 14)
+		next.reads("copy", 0, 0, gap+14, skipped(10, 10))
 	})
 }
 
@@ -121,7 +122,7 @@ func takesBucketBack(t *testing.T, interimBackup bool) {
 	live.upload("orders", 0, 10, 20)
 	other := start(t, live.bucket, 1)
 	result[jobs.Report](other, &Restore{From: live.bucket, Consistent: true, TakeOver: true, Yes: true})
-	other.upload("orders", 0, 10, 12)
+	other.upload("orders", 0, gap+20, gap+22)
 	other.backup()
 	live.fails(&Restore{From: live.bucket, BucketOnly: true, Yes: true}, "still writes")
 	if other.Kill(); !interimBackup {
@@ -165,16 +166,16 @@ func TestAClusterIsRestoredUntilATime(t *testing.T) {
 		report := result[jobs.Report](next, &Restore{From: old.bucket, Until: until, Yes: true})
 		next.isAt("billing", "orders", 0, 10)
 		next.isAt("billing", "deleted", 0, 2)
-		next.upload("orders", 0, 10, 11)
+		next.upload("orders", 0, gap+20, gap+21)
 		next.backup()
 		next.Kill()
 		third := start(t, old.bucket, 1)
-		for report, orders := range map[*jobs.Report]string{report: "0 to 10", third.restore(): "0 to 11"} {
-			has(t, report, "orders", 0, orders)
-			has(t, report, "plain", 0, "0 to 12")
-			has(t, report, "deleted", 0, "0 to 3")
+		for report, ends := range map[*jobs.Report][3]int{report: {10, 12, 3}, third.restore(): {gap + 21, gap + 20, gap + 3}} {
+			for i, topic := range []string{"orders", "plain", "deleted"} {
+				has(t, report, topic, 0, fmt.Sprint("0 to ", ends[i]))
+			}
 		}
-		third.reads("orders", 0, 0, 11)
+		third.reads("orders", 0, 0, gap+21, skipped(10, 20))
 	})
 }
 

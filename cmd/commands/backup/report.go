@@ -18,10 +18,10 @@ func printReport(s *session.Session, report *jobs.Report) error {
 		return s.Value(report)
 	}
 	printSource(s, report)
-	table := s.Table("TOPIC", "PARTITION", "START", "END", "MISSING")
+	table := s.Table("TOPIC", "PARTITION", "START", "END", "NEXT", "MISSING")
 	for _, topic := range report.Topics {
 		for _, p := range topic.Partitions {
-			table.Row(topic.Name, p.Partition, p.Start, p.End, show.Marked(ranges(p.Missing), s.Odd))
+			table.Row(topic.Name, p.Partition, p.Start, p.End, p.Next, show.Marked(ranges(p.Missing), s.Odd))
 		}
 	}
 	if err := table.End(); err != nil {

@@ -197,9 +197,9 @@ func TestEverythingComesBack(t *testing.T) {
 				t.Errorf("%s: got %s=%s, want %s", one[0], one[1], got, one[2])
 			}
 		}
-		next.write("orders", 1, 10, 12)
+		next.write("orders", 1, gap+30, gap+32)
 		next.reads("orders", 0, 5, 20)
-		next.reads("orders", 1, 0, 12)
+		next.reads("orders", 1, 0, gap+32, skipped(10, 30))
 		next.reads("late", 0, 0, 4)
 		next.isAt("billing", "orders", 0, 12)
 		next.isAt("billing", "orders", 1, 10)
@@ -245,13 +245,13 @@ func TestARestoreThatFailsIsRepeatedAtAnotherNode(t *testing.T) {
 		if plan := result[jobs.Report](next, &Restore{From: next.bucket, DryRun: true}); plan.State != jobs.Interrupted {
 			t.Errorf("got %q, want an interrupted restore", plan.State)
 		}
-		next.write("orders", 0, 10, 12)
+		next.write("orders", 0, gap+10, gap+12)
 		left, err := next.admin.LeaveGroup(next.ctx, kadm.LeaveGroup("billing").InstanceIDs("early"))
 		next.must(err, left.Error())
 		next.asked = 1
 		has(t, next.restore(), "orders", 0, "0 to 10")
 		next.isAt("billing", "orders", 0, 4)
-		next.reads("orders", 0, 0, 12)
+		next.reads("orders", 0, 0, gap+12, skipped(10, 10))
 	})
 }
 
@@ -287,7 +287,7 @@ func TestARestoreIsRepeatedAfterAKillAtEachStep(t *testing.T) {
 	t.Log(killed)
 	has(t, next.restore(), "orders", 0, "0 to 10")
 	next.reads("orders", 0, 0, 10)
-	next.write("empty-19", 4, 0, 1)
+	next.write("empty-19", 4, gap, gap+1)
 	for i := range 20 {
 		next.isAt(fmt.Sprint("group-", i), "orders", 0, int64(min(i, 10)))
 	}
@@ -298,8 +298,8 @@ func TestARestoredClusterIsRestoredAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		second := start(t, lost(t).bucket, 1)
 		second.restore()
-		second.upload("orders", 0, 10, 15)
-		second.commit("billing", "orders", 0, 14)
+		second.upload("orders", 0, gap+10, gap+15)
+		second.commit("billing", "orders", 0, gap+14)
 		for range keptLast + 2 {
 			second.backup()
 		}
@@ -320,12 +320,12 @@ func TestARestoredClusterIsRestoredAgain(t *testing.T) {
 
 		third := start(t, second.bucket, 1)
 		report := third.restore()
-		has(t, report, "orders", 0, "0 to 15")
+		has(t, report, "orders", 0, fmt.Sprint("0 to ", gap+15))
 		has(t, report, "orders", 1, "0 to 3")
 		says(t, strings.Join(report.Notes, "\n"), "more partitions since the backup: orders.")
-		third.reads("orders", 0, 0, 15)
+		third.reads("orders", 0, 0, gap+15, skipped(10, 10))
 		third.reads("orders", 1, 0, 3)
-		third.isAt("billing", "orders", 0, 14)
+		third.isAt("billing", "orders", 0, gap+14)
 	})
 }
 
@@ -344,7 +344,7 @@ func TestTheOldClusterComesBackAndWritesNothing(t *testing.T) {
 		if got := next.files(""); !slices.Equal(got, files) {
 			t.Errorf("got the files %v, want %v", got, files)
 		}
-		next.upload("orders", 0, 10, 12) // which takes as long as an upload of the old cluster would
+		next.upload("orders", 0, gap+10, gap+12) // which takes as long as an upload of the old cluster would
 		if got := slices.DeleteFunc(next.files(".log"), func(path string) bool {
 			return slices.Contains(files, path) || strings.Contains(path, "-2-")
 		}); len(got) > 0 {
@@ -397,8 +397,8 @@ func TestRecordsComeBackWithoutAnyBackupAndWithAGap(t *testing.T) {
 		if notes := strings.Join(restored.Notes, " "); !strings.Contains(notes, "highest schema id is unknown") {
 			t.Errorf("got the notes %q, want one on schema ids", notes)
 		}
-		next.write("orders", 0, 30, 31)
-		next.reads("orders", 0, 0, 31, jobs.Range{Start: 10, End: 20})
+		next.write("orders", 0, gap+30, gap+31)
+		next.reads("orders", 0, 0, gap+31, jobs.Range{Start: 10, End: 20}, skipped(30, 30))
 	})
 }
 
@@ -423,11 +423,11 @@ func TestAPartitionWithoutRecordsKeepsItsOffset(t *testing.T) {
 		report := next.restore()
 		has(t, report, "orders", 0, "15 to 15 without 15-19")
 		has(t, report, "orders", 1, "20 to 20")
-		next.write("orders", 0, 15, 17)
-		next.write("orders", 1, 20, 22)
+		next.write("orders", 0, gap+20, gap+22)
+		next.write("orders", 1, gap+20, gap+22)
 		next.Restart()
-		next.reads("orders", 0, 15, 17)
-		next.reads("orders", 1, 20, 22)
+		next.reads("orders", 0, gap+20, gap+22)
+		next.reads("orders", 1, gap+20, gap+22)
 	})
 }
 
@@ -453,9 +453,9 @@ func TestAbortedRecordsStayHiddenWithoutTheirMarker(t *testing.T) {
 		next := start(t, old.bucket, 1)
 		has(t, next.restore(), "orders", 0, "0 to 3 without 3-4")
 		writer := next.Client(t, kgo.TransactionalID("aborted"))
-		next.must(writer.BeginTransaction(), writer.ProduceSync(next.ctx, &kgo.Record{Topic: "orders", Value: []byte("3")}).FirstErr(),
+		next.must(writer.BeginTransaction(), writer.ProduceSync(next.ctx, &kgo.Record{Topic: "orders", Value: fmt.Append(nil, gap+5)}).FirstErr(),
 			writer.EndTransaction(next.ctx, kgo.TryCommit))
-		next.reads("orders", 0, 1, 4)
+		next.reads("orders", 0, 1, gap+6, skipped(3, 5))
 	})
 }
 

@@ -52,8 +52,8 @@ func TestADeletedTopicComesBackWithItsConfigsAndGroups(t *testing.T) {
 			c.fails(flags, want)
 		}
 		has(t, c.restoreTopic(Restore{}, "state"), "state", 0, "0 to 20")
-		c.write("state", 0, 20, 21)
-		c.reads("state", 0, 0, 21)
+		c.write("state", 0, gap+20, gap+21)
+		c.reads("state", 0, 0, gap+21, skipped(20, 20))
 		c.isAt("billing", "state", 0, 15)
 		if got := c.config("state", "cleanup.policy") + c.config("state", "internal.restore.pending"); got != "compact" {
 			t.Errorf("got %q, want a compacted topic that is open", got)
@@ -165,10 +165,10 @@ func TestARestoreUntilATimeEndsInsideABatch(t *testing.T) {
 		c.delete("plain")
 		c.delete("tiered")
 		report := c.restoreTopic(Restore{Until: first.Add(6 * time.Minute).Format(time.RFC3339Nano)}, "plain", "tiered")
-		for _, topic := range []string{"plain", "tiered"} {
+		for topic, reached := range map[string]int64{"plain": 10, "tiered": 11} {
 			has(t, report, topic, 0, "0 to 7")
-			c.write(topic, 0, 7, 8)
-			c.reads(topic, 0, 0, 8)
+			c.write(topic, 0, gap+reached, gap+reached+1)
+			c.reads(topic, 0, 0, gap+reached+1, skipped(7, reached))
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
@@ -120,6 +121,7 @@ func (r reader) read(ctx context.Context) (string, error) {
 		}
 	}
 	stable, aborted, err := r.readCommitted(ctx)
+	end, stable = end-seen.skipped, stable-seen.skipped
 	return fmt.Sprintf("%d-%d, stable to %d, aborted %q: %s", r.start, end, stable, aborted,
 		seen.String(*r.topic.Topic == compacted)), err
 }
@@ -152,6 +154,7 @@ type content struct {
 	batches, records int
 	bytes            []byte
 	latest           map[string]string // by key
+	skipped          int64             // the offsets that a restore has skipped, which older versions did not
 }
 
 // add takes whole batches and returns the offset behind them.
@@ -160,6 +163,10 @@ func (c *content) add(next int64, batches []byte) int64 {
 		one, rest, err := batch.Split(batches)
 		if err != nil || len(one) == 0 {
 			return next
+		}
+		if span := int64(one.LastOffsetDelta()) + 1; span >= partition.SkippedOffsets && one.Count() == 0 {
+			c.skipped, next, batches = span, int64(one.NextOffset()), rest
+			continue
 		}
 		if one.LeaderEpoch() >= image.MinBaseTerm { // Older versions began a restored topic at the first term.
 			one.Stamp(one.BaseOffset(), one.LeaderEpoch()%image.CopyGap)

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -45,7 +47,7 @@ func TestBackupsOfOlderVersions(t *testing.T) {
 		if report != wantReport {
 			t.Errorf("the report of the restore differs:\n%s", difference(report, wantReport))
 		}
-		c.awaitDescription(want, true)
+		c.awaitDescription(withGapsInLags(ctx, t, c.endpoint, bucketIn(r.dir), want), true)
 		if r.hasSettings() {
 			c.until(c.endpoint.checkSettings)
 		}
@@ -54,6 +56,24 @@ func TestBackupsOfOlderVersions(t *testing.T) {
 			c.resumeEvents()
 		}
 	})
+}
+
+// withGapsInLags adds the offsets that the restore has skipped to the lags of share groups in a description.
+func withGapsInLags(ctx context.Context, t *testing.T, at endpoint, bucket, text string) string {
+	report, err := runJob[jobs.Report](ctx, at, http.MethodPost, "/admin/restore", admin.Restore{From: bucket})
+	must(t, err)
+	for _, topic := range report.Topics {
+		for _, p := range topic.Partitions {
+			line := regexp.MustCompile(fmt.Sprintf(`start of %s-%d: \d+, lag \d+`, topic.Name, p.Partition))
+			text = line.ReplaceAllStringFunc(text, func(found string) string {
+				start, number, _ := strings.Cut(found, ", lag ")
+				lag, err := strconv.ParseInt(number, 10, 64)
+				must(t, err)
+				return fmt.Sprint(start, ", lag ", lag+p.Next-p.End)
+			})
+		}
+	}
+	return text
 }
 
 // restore has a node read and verify all backups, and then restore the newest. It returns both results as text.

@@ -157,6 +157,17 @@ func (h *history) restoredTopic(was *topic, reported *jobs.Topic) *topic {
 		got := reported.Partitions[i]
 		h.logf("  %s-%d comes back from %d to %d, missing %v", t.name, i, got.Start, got.End, got.Missing)
 		p := expect(i).check(t.name, got)
+		if last := h.incarnations[was.id]; reported.Name == was.name && last != nil && i < len(last.partitions) &&
+			got.Next < last.partitions[i].end {
+			failf("%s-%d: new records begin at %d, below the former end %d", t.name, i, got.Next, last.partitions[i].end)
+		}
+		if e := expect(i); len(was.partitions) == 0 && got.Start < e.required.Start {
+			// A restored copy has uploaded the offsets below its start, with at most some of their records.
+			has := h.live.read(reported.Name, int32(i)).records
+			p.records = slices.DeleteFunc(p.records, func(r record) bool {
+				return r.offset < e.required.Start && !slices.Contains(has, r)
+			})
+		}
 		t.partitions = append(t.partitions, p)
 		kind := "plain"
 		if t.tiered() {
@@ -178,7 +189,11 @@ func (e expectation) check(name string, got jobs.Partition) partition {
 		failf("%s-%d: got offsets %d to %d, want at most %d to %d", name, got.Partition, got.Start, got.End,
 			e.source.start, e.source.end)
 	}
-	for offset := range max(e.required.End, e.known.End) {
+	var borders []int64 // Between two of them, all offsets fare alike.
+	for _, r := range append([]jobs.Range{e.required, e.kept, e.known, {Start: got.Start, End: got.End}}, got.Missing...) {
+		borders = append(borders, r.Start, r.End)
+	}
+	for _, offset := range borders {
 		switch back := offset >= got.Start && offset < got.End && !named(offset); {
 		case back:
 		case within(e.required, offset) || within(e.kept, offset):
@@ -193,6 +208,7 @@ func (e expectation) check(name string, got jobs.Partition) partition {
 	}
 	p.records = slices.DeleteFunc(e.source.between(0, got.End), func(r record) bool { return named(r.offset) })
 	p.groups = p.clamp(e.source.groups)
+	p.end = max(p.end, got.Next)
 	return p
 }
 

@@ -50,7 +50,7 @@ func (h *history) restoreTopic() {
 	if command.Until == "" {
 		t = h.restoredTopic(was, report.Topics[0])
 	} else {
-		t = h.restoredUntil(was, name, until, command.AllowMissing)
+		t = h.restoredUntil(was, report.Topics[0], until, command.AllowMissing)
 		h.count("topic restore until a time")
 	}
 	t.name, t.id, h.model.topics[name] = name, h.live.describe(name).ID, t
@@ -106,8 +106,8 @@ func (h *history) makeRoom(command *backup.Restore) string {
 }
 
 // restoredUntil checks a topic that was restored up to a timestamp, and returns its model.
-func (h *history) restoredUntil(was *topic, name string, until int64, allowMissing bool) *topic {
-	t := was.clone()
+func (h *history) restoredUntil(was *topic, reported *jobs.Topic, until int64, allowMissing bool) *topic {
+	t, name := was.clone(), reported.Name
 	t.partitions = nil
 	for i := range max(len(was.partitions), len(h.live.describe(name).Partitions)) {
 		e, got := h.expect(was, i), h.live.read(name, int32(i))
@@ -122,7 +122,7 @@ func (h *history) restoredUntil(was *topic, name string, until int64, allowMissi
 			failf("%s-%d until %d: %w", name, i, until, err)
 		}
 		got.records = append(e.source.between(0, got.start), got.records...)
-		got.groups = got.clamp(e.source.groups)
+		got.groups = (&partition{start: got.start, end: reported.Partitions[i].End}).clamp(e.source.groups)
 		t.partitions = append(t.partitions, got)
 	}
 	return t

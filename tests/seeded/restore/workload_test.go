@@ -221,7 +221,7 @@ func (h *history) deleteRecords() {
 	}
 	index := h.random.IntN(len(t.partitions))
 	p := &t.partitions[index]
-	p.start += h.random.Int64N(p.end - p.start + 1)
+	p.start = h.pickOffset(p, p.start)
 	id := partitionID{t.id, index}
 	h.deletedBelow[id] = max(h.deletedBelow[id], p.start)
 	h.logf("delete the records of %s-%d below %d", t.name, index, p.start)
@@ -299,8 +299,7 @@ func (h *history) commitOffset() {
 	}
 	group, index := pick(h, groupNames...), h.random.IntN(len(t.partitions))
 	p := &t.partitions[index]
-	from := max(p.start, p.groups[group])
-	p.groups[group] = from + h.random.Int64N(p.end-from+1)
+	p.groups[group] = h.pickOffset(p, max(p.start, p.groups[group]))
 	h.logf("commit offset %d of %s-%d for %s", p.groups[group], t.name, index, group)
 	var offsets kadm.Offsets
 	offsets.AddOffset(t.name, int32(index), p.groups[group], -1)
@@ -323,4 +322,14 @@ func (h *history) restart() {
 	h.live.stop()
 	h.live.start()
 	h.live.mustEqual(h.model)
+}
+
+// pickOffset returns an offset from one on. Most offsets of a restored partition are in its gap, so it often
+// takes that of a record instead.
+func (h *history) pickOffset(p *partition, from int64) int64 {
+	offset := from + h.random.Int64N(p.end-from+1)
+	if records := p.between(from, p.end); p.end-from > 1000 && len(records) > 0 && offset%4 > 0 {
+		return records[offset/4%int64(len(records))].offset
+	}
+	return offset
 }

@@ -31,10 +31,10 @@ func (l *Leader) load(ctx context.Context, r *Load) error {
 	case source == nil && !pending:
 		return nil
 	case source == nil:
-		return a.finish(ctx, protocol.Offset(r.Range.Start))
+		return a.finish(ctx, protocol.Offset(r.Range.Start), protocol.Offset(r.Next))
 	case source.Chunk != nil && source.Chunk.Last.Offset < int64(loaded):
 		return led.checkLoaded(source, source.Chunk.Last)
-	case !pending:
+	case !pending && a.next < a.end:
 		return errSkipped(source)
 	}
 	if _, err := l.prefix.Root(ctx); err != nil { // a folder that is not shared must not look like lost objects
@@ -77,6 +77,7 @@ func errSkipped(source *Source) error {
 type appender struct {
 	replica   *partition.Replica
 	next, end protocol.Offset // the offset after what is queued, and the one at which loading stops
+	forked    bool            // the records of the original are complete
 	queued    []any
 }
 
@@ -102,9 +103,14 @@ func (a *appender) appendAll(ctx context.Context, batches []batch.Batch) (err er
 	return a.flush(ctx)
 }
 
-// finish moves the end of the log to a.end, and its start to an offset.
-func (a *appender) finish(ctx context.Context, start protocol.Offset) error {
+// finish moves the start of the log to start, and its end to next. The log forks from its original at a.end,
+// so consumers that have read further are told of a truncation there.
+func (a *appender) finish(ctx context.Context, start, next protocol.Offset) error {
 	if err := a.skipTo(ctx, a.end); err != nil {
+		return err
+	}
+	a.forked = true
+	if err := a.skipTo(ctx, next); err != nil {
 		return err
 	}
 	a.queued = append(a.queued, partition.DeleteRecords{Offset: start})
@@ -125,7 +131,7 @@ func (a *appender) skipTo(ctx context.Context, offset protocol.Offset) error {
 func (a *appender) append(ctx context.Context, one batch.Batch) error {
 	a.next = one.NextOffset()
 	one.SetPlace(one.BaseOffset())
-	a.queued = append(a.queued, partition.AppendCopied{Batch: one, During: image.Restoring})
+	a.queued = append(a.queued, partition.AppendCopied{Batch: one, During: image.Restoring, Forked: a.forked})
 	if len(a.queued) < maxProposals {
 		return nil
 	}

@@ -95,11 +95,12 @@ type Save struct {
 
 // Load asks that the records of a source below the end of a range be appended at their offsets, as far as the
 // partition lacks them. Without a source, the start and the end of the log are moved up to those of the
-// range.
+// range, and then the offsets up to Next are skipped.
 type Load struct {
 	Partition
 	Source *Source
 	Range  manifest.Range
+	Next   int64
 }
 
 // Response answers a Request.

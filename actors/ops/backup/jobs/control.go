@@ -19,9 +19,12 @@ const (
 // controlMethod asks another node for what only that node may do or know. Its request is a JSON string, and
 // that of ChunksMethod an object.
 var controlMethod = link.Method[string, controlResponse]{
-	Service: link.ServiceBackup, Timeout: requestTimeout,
+	Service: link.ServiceBackup, Timeout: controlTimeout,
 	Request: link.JSON[string](), Response: link.JSON[controlResponse](),
 }
+
+// controlTimeout outlasts the controller's retries at the bucket, so that the caller learns what has failed.
+const controlTimeout = 3 * requestTimeout
 
 type controlResponse struct {
 	BucketError string // as in chunks.Response, with which a node without a bucket answers everything
@@ -75,7 +78,7 @@ func (n *Node) callControl(ctx context.Context, node int32, request string) (con
 	case node == n.Env.NodeID:
 		return n.serveControl(ctx, request)
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // A replaced actor does not answer.
+	ctx, cancel := context.WithTimeout(ctx, controlTimeout+requestTimeout) // A replaced actor does not answer.
 	defer cancel()
 	return controlMethod.Call(ctx, link.LinksFunc(n.Link), node, request)
 }

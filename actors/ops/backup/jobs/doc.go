@@ -36,7 +36,8 @@
 //	access     restore producer ids, defaults, users, ACLs and quotas before there is data to protect
 //	policy     restore the settings of the cluster that no file has carried (policy.go)
 //	topics     create topics with their old ids; package tier makes the partitions adopt their segments
-//	records    the leaders load the chunks while the topics are closed to clients (pending.go)
+//	records    the leaders load the chunks while the topics are closed to clients (pending.go), and
+//	           skip the offsets that lost records may have had (offset_gap.go)
 //	wait       wait until every partition responds
 //	positions  commit the group offsets, clamped to the restored ranges
 //	report     store <owner>-report.json next to the backups, for a command that missed the response

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -29,6 +30,9 @@ type inventory struct {
 	newer   newerRecords
 	leftOut int64 // the end of the segments that the restore leaves out beyond the cut; 0 if there are none
 
+	adoptedEnd int64 // where the segments end that the partition takes over; the later records are copied
+	next       int64 // the offset of the first new record, if that follows a gap; see offset_gap.go
+
 	isReplaced bool // see restore.isReplaced
 
 	segments, saved []Range         // the offsets that tiered storage and the backup have
@@ -45,9 +49,13 @@ func (v *inventory) offsets(live *extent) Partition {
 	available := union(v.segments, v.saved)
 	if live != nil && live.log != nil && live.log.Uploads != nil && v.topic.adopts() {
 		// Objects that have arrived since the partition adopted its segments are not a part of it.
-		available = without(available, without([]Range{{End: live.log.Untiered}}, live.log.Uploads.Ranges))
+		tiered := Range{End: max(live.log.Untiered, v.adoptedEnd)}
+		available = without(available, without([]Range{tiered}, live.log.Uploads.Ranges))
 	}
 	p := partitionOf(v.topic.Tiered || v.topic.Covered, v.index, v.was, available, live)
+	if p.Next = max(p.End, v.next); live != nil {
+		p.Next = min(p.Next, live.end)
+	}
 	if v.leftOut > p.End {
 		p.Missing = union(p.Missing, []Range{{Start: p.End, End: v.leftOut}})
 	}
@@ -85,6 +93,10 @@ func (v *inventory) origin() partitionlog.Origin {
 	return partitionlog.Origin{Topic: v.topic.source.Name, TopicID: v.topic.source.ID, Partition: v.index}
 }
 
+func (v *inventory) baseline() archive.Baseline {
+	return baselineOf(v.topic.source.owner, v.topic.was, v.index)
+}
+
 // takeInventory lists the objects of all partitions of some topics and checks their sizes. It reads only the
 // records that tiered storage has beyond the cut.
 func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
@@ -111,7 +123,7 @@ func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
 		if v.topic.Tiered {
 			r.addSegments(v)
 		}
-		v.addChunks(r.ownership.Root, listing, r.adoptedEnd(v))
+		v.addChunks(r.ownership.Root, listing)
 		if v.was.Unsaved != "" {
 			v.problems = append(v.problems, fmt.Sprintf("the newest records of %s were not saved (%s), so groups may "+
 				"be ahead of them; backup list shows the complete backups", v, v.was.Unsaved))
@@ -126,8 +138,8 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 	if !v.topic.Tiered {
 		return nil
 	}
-	backup := baselineOf(v.topic.source.owner, v.was)
-	if r.copiesNewer() && v.topic.cuts != nil && backup.Owner == 0 { // Later clusters reuse their offsets.
+	backup := v.baseline()
+	if r.copiesNewer() && v.topic.cuts != nil && backup.Owner == 0 { // Later clusters have other records.
 		backup.Owner, backup.Group, backup.Saved = v.topic.source.owner, math.MaxUint32, math.MaxInt64
 	}
 	v.found, err = archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, v.origin(), backup)
@@ -152,9 +164,12 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 }
 
 func (r *restore) addSegments(v *inventory) {
-	end, cut := int64(math.MaxInt64), v.limit()
+	end, cut, backup := int64(math.MaxInt64), v.limit(), v.baseline()
 	if cut != nil {
-		end = cut.End
+		end, backup.Limited, backup.Limit = cut.End, true, protocol.Offset(cut.Stable())
+	}
+	if adopted := backup.Adopted(v.found.Segments); len(adopted) > 0 && !r.copies && v.topic.adopts() {
+		v.adoptedEnd = int64(adopted[len(adopted)-1].End)
 	}
 	for _, segment := range v.found.Segments {
 		source := chunks.SegmentSource(r.ownership.Root, v.origin(), segment)
@@ -186,7 +201,7 @@ func (r *restore) addSegments(v *inventory) {
 			v.ignored = append(v.ignored, one.Object)
 		}
 	}
-	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
+	for _, gone := range without(v.expectedSegments(), union(v.segments, explained)) {
 		promised := !r.whole || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone)
 		if promised && !v.followsKeptSegments(gone) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
@@ -222,25 +237,14 @@ func (v *inventory) isHoleInCut(gone Range) bool {
 	return cut != nil && gone.Start < cut.End && len(v.segments) > 0 && gone.Start > v.segments[0].Start
 }
 
-// adoptedEnd returns where the segments end that a partition adopts. Chunks can only be appended after them.
-func (r *restore) adoptedEnd(v *inventory) (end int64) {
-	for i := range v.sources {
-		if !r.copies && v.adopts(&v.sources[i]) {
-			end = max(end, v.sources[i].End)
-		}
-	}
-	return end
-}
-
 // adopts reports whether the partition takes over a source where it is. The records of others are copied.
 func (v *inventory) adopts(source *chunks.Source) bool {
-	cut := v.limit()
-	return source.Chunk == nil && v.topic.adopts() && (cut == nil || int64(source.Segment.End) <= cut.Stable())
+	return source.Chunk == nil && int64(source.Segment.End) <= v.adoptedEnd
 }
 
 // expectedSegments returns the offsets that only segments can bring back: those that were uploaded at the
 // time of the backup, and those between them and the last segment.
-func (r *restore) expectedSegments(v *inventory) (expected []Range) {
+func (v *inventory) expectedSegments() (expected []Range) {
 	if v.was.Uploads != nil {
 		expected = v.was.Uploads.Ranges
 	}
@@ -249,8 +253,6 @@ func (r *restore) expectedSegments(v *inventory) (expected []Range) {
 	}
 	since := Range{Start: v.segments[0].Start, End: v.segments[len(v.segments)-1].End}
 	switch records := v.was.Records; {
-	case records != nil && r.adoptedEnd(v) > 0:
-		since.Start = records.Start
 	case records != nil:
 		since.Start = records.End
 	case len(expected) > 0:
@@ -287,9 +289,9 @@ func retentionOf(layers kafkaconfig.Layers) partitionlog.Config {
 	return kafkaconfig.EffectiveTopic(layers).Log
 }
 
-// addChunks adds the records of the backup from an offset on.
-func (v *inventory) addChunks(root string, listing chunkListing, from int64) {
-	records := v.was.Records
+// addChunks adds the records of the backup that follow the adopted segments.
+func (v *inventory) addChunks(root string, listing chunkListing) {
+	records, from := v.was.Records, v.adoptedEnd
 	if records == nil {
 		return
 	}

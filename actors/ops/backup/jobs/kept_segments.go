@@ -55,7 +55,7 @@ func uploadedEnd(p manifest.Partition) int64 {
 	return p.Uploads.Ranges[len(p.Uploads.Ranges)-1].End
 }
 
-// noteLastKept sets inventory.lastKept. It reads other backups only if the restore may take an older one.
+// noteLastKept sets inventory.lastKept.
 func (r *restore) noteLastKept(ctx context.Context, inventories []*inventory) error {
 	tiered := slices.DeleteFunc(slices.Clone(inventories), func(v *inventory) bool { return !v.topic.Tiered })
 	for _, v := range tiered {
@@ -63,21 +63,10 @@ func (r *restore) noteLastKept(ctx context.Context, inventories []*inventory) er
 			v.lastKept = new(keptOffsets(v.was))
 		}
 	}
-	if len(tiered) == 0 || r.opts.Backup == "" && r.opts.Until.IsZero() {
+	if len(tiered) == 0 {
 		return nil
 	}
-	all, err := r.Store.list(ctx, r.ownership)
-	if err != nil {
-		return err
-	}
-	for _, one := range slices.Backward(all) {
-		needed, err := r.Store.referencesOf(ctx, r.ownership.Root, one)
-		if isUnreadable(err) || errors.Is(err, manifest.ErrNewer) || errors.Is(err, bucket.ErrMissing) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
+	return r.eachOtherBackup(ctx, func(one stored, needed *references) {
 		for _, v := range tiered {
 			partitions := needed.tiered[v.topic.source.ID]
 			// The backups of a later cluster count if the restore takes its segments.
@@ -87,8 +76,24 @@ func (r *restore) noteLastKept(ctx context.Context, inventories []*inventory) er
 				v.lastKept = &partitions[v.index]
 			}
 		}
+	})
+}
+
+// eachOtherBackup reads the backups from old to new, unless the restore is sure to take the newest.
+func (r *restore) eachOtherBackup(ctx context.Context, each func(stored, *references)) error {
+	if r.opts.Backup == "" && r.opts.Until.IsZero() {
+		return nil
 	}
-	return nil
+	all, err := r.Store.list(ctx, r.ownership)
+	for _, one := range slices.Backward(all) {
+		switch found, err := r.Store.referencesOf(ctx, r.ownership.Root, one); {
+		case err == nil:
+			each(one, found)
+		case !isUnreadable(err) && !errors.Is(err, manifest.ErrNewer) && !errors.Is(err, bucket.ErrMissing):
+			return err
+		}
+	}
+	return err
 }
 
 // KeptSegments returns which segments of a topic are needed by a backup, or by a restore that copies them. It

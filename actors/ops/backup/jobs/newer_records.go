@@ -99,9 +99,7 @@ func (r *restore) decideTopic(topic *Topic, newer newerRecords, takesAll bool) e
 	if !topic.atCut || r.whole && !topic.adopts() { // The segments of the audit log are copied.
 		return nil
 	}
-	object := topic.configs[kafkaconfig.RemoteRestored]
-	topic.configs[kafkaconfig.RemoteRestored] = object + atCutSuffix
-	topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: object, topic: topic.ID}.String()
+	topic.configs[kafkaconfig.RemoteRestored] += atCutSuffix
 	return nil
 }
 

@@ -29,8 +29,7 @@ func (r *restore) commitConsumerGroups(ctx context.Context) error { return r.com
 func (r *restore) commitShareGroups(ctx context.Context) error { return r.commitAll(ctx, true) }
 
 // commitAll commits the offsets of the consumer groups or of the share groups. An offset beyond the restored
-// log is lowered to the log end: new records reuse the offsets of lost ones, and the group must not skip
-// them.
+// records is lowered to their end.
 func (r *restore) commitAll(ctx context.Context, share bool) error {
 	groups := slices.DeleteFunc(slices.Clone(r.backup.Groups), func(g manifest.Group) bool {
 		return g.Share != share

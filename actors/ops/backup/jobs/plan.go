@@ -197,9 +197,8 @@ func (p *planner) finish(topic *Topic) {
 	if p.backup != nil && (topic.Covered || topic.Tiered) {
 		topic.inconsistent = p.backup.Inconsistent
 	}
-	if topic.Covered {
-		topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: p.object, topic: topic.ID}.String()
-	} else if !topic.Tiered {
+	topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: p.object, topic: topic.ID}.String()
+	if !topic.Covered && !topic.Tiered {
 		p.addNote(topic.Name, "These topics were neither tiered nor covered by the backup, and come back empty")
 	}
 }

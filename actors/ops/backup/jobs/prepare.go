@@ -16,7 +16,7 @@ import (
 // plan finds out what the restore will do, and whether it may. It changes nothing.
 func (r *restore) plan(ctx context.Context) error {
 	r.progress("reading the backup", 0, 0)
-	i, err := r.current(ctx)
+	i, err := r.awaitAllNodes(ctx)
 	if err != nil {
 		return err
 	}
@@ -64,6 +64,9 @@ func (r *restore) plan(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := r.planOffsetGaps(ctx); err != nil {
+		return err
+	}
 	r.noteExpired(p.layers)
 	r.noteCut()
 	if err := r.checkOwner(ctx); err != nil {
@@ -95,20 +98,22 @@ func (r *restore) planTopics(ctx context.Context, p *planner) (err error) {
 	return nil
 }
 
-// checkRegistered refuses a cluster that is still forming, whose topics would get too few replicas.
-func checkRegistered(i *image.Image) error {
-	if !i.AllRegistered() {
-		return errors.New("a restore needs all nodes of the cluster to have started; chronik-server cluster " +
-			"status shows them")
+// awaitAllNodes returns the current image once all nodes have registered. The topics of a cluster that is
+// still forming would get too few replicas.
+func (r *restore) awaitAllNodes(ctx context.Context) (*image.Image, error) {
+	for wait := (retrier{limit: requestTimeout}); ; {
+		if i, err := r.current(ctx); err != nil || i.AllRegistered() {
+			return i, err
+		}
+		if !wait.pause(ctx) {
+			return nil, errors.New("a restore needs all nodes of the cluster to have started; chronik-server " +
+				"cluster status shows them")
+		}
 	}
-	return nil
 }
 
 // checkCluster refuses a cluster that is not ready for a restore.
 func (r *restore) checkCluster(i *image.Image) error {
-	if err := checkRegistered(i); err != nil {
-		return err
-	}
 	resumes := r.isOwner() || r.copies && len(Pending(i)) > 0
 	if own := userTopics(i); len(own) > 0 && !resumes {
 		return fmt.Errorf("a restore needs a new cluster, and this one has topics: %s; if clients have made them, "+

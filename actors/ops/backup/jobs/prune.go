@@ -64,6 +64,7 @@ type references struct {
 	complete bool         // it lacks no records of covered topics
 
 	tiered map[manifest.TopicID][]Range // the offsets of each partition of the covered tiered topics
+	ends   map[string][]int64           // the end offset of each partition, by the name of its topic
 }
 
 // savedTopic is a topic that is covered or tiered. A backup that covers it has more than one that does not.
@@ -102,6 +103,7 @@ func (s *Store) referencesOf(ctx context.Context, root string, one stored) (*ref
 // noteReferences caches and returns the references of a backup that has been read.
 func (s *Store) noteReferences(root string, one stored, m *manifest.Manifest) *references {
 	found := &references{complete: len(summaryOf(one, m).Unsaved) == 0, tiered: tieredOffsets(m)}
+	found.ends = make(map[string][]int64, len(m.Topics))
 	for object := range chunksOf(root, m) {
 		found.chunks = append(found.chunks, hashOf(object))
 	}
@@ -112,6 +114,7 @@ func (s *Store) noteReferences(root string, one stored, m *manifest.Manifest) *r
 			found.topics = append(found.topics, savedTopic{t.ID, t.Covered})
 		}
 		for _, p := range t.Partitions {
+			found.ends[t.Name] = append(found.ends[t.Name], keptOffsets(p).End)
 			if t.Covered && p.Records != nil {
 				found.groups = append(found.groups, p.Records.Group)
 			}

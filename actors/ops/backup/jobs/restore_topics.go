@@ -20,11 +20,8 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if r.opts.As != "" && len(r.opts.Topics) > 1 {
 		return nil, errors.New("--as names one topic, so it takes one --topic")
 	}
-	i, err := r.current(ctx)
+	i, err := r.awaitAllNodes(ctx)
 	if err != nil {
-		return nil, err
-	}
-	if err := checkRegistered(i); err != nil {
 		return nil, err
 	}
 	if r.ownership.Cluster == i.ClusterID() && !r.ownership.Settled {
@@ -44,6 +41,9 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	if err := r.addNewestSchemas(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.planOffsetGaps(ctx); err != nil {
 		return nil, err
 	}
 	r.noteExpired(r.newPlanner(i).layers)

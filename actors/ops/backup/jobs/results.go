@@ -200,7 +200,8 @@ type Topic struct {
 type Partition struct {
 	Partition int32   `json:"partition"`
 	Start     int64   `json:"start"`
-	End       int64   `json:"end"`        // the offset that the first new record gets
+	End       int64   `json:"end"`        // the offset after the last restored one
+	Next      int64   `json:"next"`       // the offset that the first new record gets
 	BackupEnd *int64  `json:"backup_end"` // null: the backup does not know
 	Missing   []Range `json:"missing"`    // known to have existed: before Start, in gaps, and after End
 }

@@ -316,7 +316,7 @@ func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.O
 		topics = m.TopicsByID()
 		s.starts[object] = topics
 	}
-	baseline := baselineOf(name.Owner, topics[of.TopicID].Partition(of.Partition))
+	baseline := baselineOf(name.Owner, topics[of.TopicID], of.Partition)
 	if cut := topics[of.TopicID].CutOf(of.Partition); atCut && cut != nil {
 		baseline.Limited, baseline.Limit = true, protocol.Offset(cut.Stable())
 	}
@@ -327,11 +327,14 @@ func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.O
 	return baseline, nil
 }
 
-func baselineOf(owner uint32, p manifest.Partition) archive.Baseline {
+func baselineOf(owner uint32, topic *manifest.Topic, index int32) archive.Baseline {
+	p := topic.Partition(index)
 	b := archive.Baseline{Start: protocol.Offset(p.Start)}
 	if p.Records != nil {
-		b.Owner, b.Group, b.Saved = owner, uint32(p.Records.Group), protocol.Offset(p.Records.Start)
-	} else if p.Unsaved != "" { // it has no records of its own, but takes none of a later cluster either
+		b.Owner, b.Group = owner, uint32(p.Records.Group)
+		b.Saved, b.SavedEnd = protocol.Offset(p.Records.Start), protocol.Offset(p.Records.End)
+	} else if topic != nil && topic.Covered {
+		// The partition was not saved, or was added later. It takes no records of a later cluster either.
 		b.Owner, b.Group, b.Saved = owner, math.MaxUint32, math.MaxInt64
 	}
 	if b.Owner != 0 && p.Uploads != nil && !p.Carried { // The cluster may have gone back since those uploads.

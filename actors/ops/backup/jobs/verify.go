@@ -110,7 +110,7 @@ func (v *verifier) rehearse(ctx context.Context) (err error) {
 	}
 	takeInventory := func(ctx context.Context) error { return v.takeInventory(ctx, v.inventories) }
 	if err := inOrder(ctx, v.skipExpired, takeInventory, v.compareChunks, v.addSchemas,
-		v.checkSources); err != nil {
+		v.planOffsetGaps, v.checkSources); err != nil {
 		return err
 	}
 	v.summarize(nil)
