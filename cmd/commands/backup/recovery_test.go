@@ -85,13 +85,13 @@ func crossesSkippedOffsets(t *testing.T, kept int64, configs []string) {
 	before := old.loseRecords(kept, configs...)
 	next := kept + partition.SkippedOffsets
 	skipped, whole := jobs.Range{Start: kept, End: next}, fmt.Sprint("0 to ", next+10)
-	readsAll := func(c *cluster, topic string) {
+	readsAll := func(c *cluster, topic string, first int64) { // first is the offset of the first new record.
 		t.Helper()
-		c.write(topic, 0, next+10, next+11)
-		if kept == 0 {
-			c.reads(topic, 0, next, next+11)
+		c.write(topic, 0, first, first+1)
+		if byRestore := (jobs.Range{Start: next + 10, End: first}); kept == 0 {
+			c.reads(topic, 0, next, first+1, byRestore)
 		} else {
-			c.reads(topic, 0, 0, next+11, skipped)
+			c.reads(topic, 0, 0, first+1, skipped, byRestore)
 		}
 	}
 
@@ -111,13 +111,13 @@ func crossesSkippedOffsets(t *testing.T, kept int64, configs []string) {
 	report := old.restoreTopic(Restore{As: "copy"}, "orders")
 	has(t, report, "copy", 0, whole)
 	says(t, strings.Join(report.Notes, "\n"), "lost their quorum after backup "+before)
-	readsAll(old, "copy")
+	readsAll(old, "copy", next+10)
 	has(t, old.restoreTopic(Restore{As: "lost", Backup: before}, "orders"), "lost", 0, "0 to 20")
 	old.reads("lost", 0, 0, 20)
 
 	old.Kill()
 	c := start(t, old.bucket, 1)
 	has(t, c.restore(), "orders", 0, whole)
-	readsAll(c, "orders")
+	readsAll(c, "orders", next+10+gap)
 	c.isAt("billing", "orders", 0, next+2)
 }
