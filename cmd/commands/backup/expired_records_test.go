@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	clustercommands "github.com/chronik-go/chronik/internal/adminclient/cluster"
 )
@@ -45,6 +47,28 @@ func TestExpiredRecordsThatAreRestoredStayUntilAcknowledged(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestExpiredRecordsStayIfTheirPartitionBeginsWithSkippedOffsets(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 1)
+		old.create("orders", 1, tiered, "retention.ms=5000")
+		old.backup()
+		old.delete("orders")
+		old.restoreTopic(Restore{}, "orders")
+		time.Sleep(3 * time.Second) // The skipped offsets become a segment of their own.
+		old.client = old.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		old.upload("orders", 0, gap, gap+10)
+		old.backup()
+		old.Kill()
+		time.Sleep(10 * time.Second)
+
+		next := start(t, old.bucket, 1)
+		next.restore()
+		time.Sleep(10 * time.Second)
+		says(t, next.problemsAt(1), "retention is suspended in orders")
+		next.reads("orders", 0, gap, gap+10)
+	})
 }
 
 func (c *cluster) startsAt(topic string, want int64) {

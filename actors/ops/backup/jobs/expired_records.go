@@ -18,16 +18,25 @@ func (r *restore) noteExpired(layers kafkaconfig.Layers) {
 	r.keptSince = map[*inventory]int64{}
 	for _, v := range r.inventories {
 		layers.Topic = v.topic.configs
-		retention := retentionOf(layers).RetentionMs
-		if retention < 0 || len(v.sources) == 0 || v.sources[0].MaxTimestamp < 0 {
+		retention, oldest := retentionOf(layers).RetentionMs, v.oldestSource()
+		if retention < 0 || oldest == nil {
 			continue
 		}
-		if r.keptSince[v] = r.Env.Now().UnixMilli() - retention; v.sources[0].MaxTimestamp < r.keptSince[v] {
+		if r.keptSince[v] = r.Env.Now().UnixMilli() - retention; oldest.MaxTimestamp < r.keptSince[v] {
 			names = append(names, v.topic.Name)
 		}
 	}
 	r.noteNames(slices.Compact(names), "These topics have records older than their retention.ms, so their "+
 		"retention is suspended until chronik-server cluster acknowledge: %s.")
+}
+
+// oldestSource returns the first object that has a timestamp, or nil. A segment of skipped offsets has none.
+func (v *inventory) oldestSource() *chunks.Source {
+	at := slices.IndexFunc(v.sources, func(s chunks.Source) bool { return s.MaxTimestamp >= 0 })
+	if at < 0 {
+		return nil
+	}
+	return &v.sources[at]
 }
 
 // suspendRetention keeps the restored records that are beyond retention.ms. It precedes the creation of the
@@ -57,7 +66,7 @@ func (r *restore) hasExpired(ctx context.Context, v *inventory) (expired bool) {
 	if !isLimited {
 		return false
 	}
-	oldest := &v.sources[0]
+	oldest := v.oldestSource()
 	if oldest.MaxTimestamp < since || oldest.Chunk == nil {
 		return oldest.MaxTimestamp < since
 	}
