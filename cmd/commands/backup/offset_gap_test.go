@@ -81,6 +81,28 @@ func TestASecondRestoreOfOneBackupSkipsTheOffsetsOfTheFirst(t *testing.T) {
 	}
 }
 
+func TestASecondRestoreUntilALaterTimeTakesTheOriginalTopic(t *testing.T) {
+	for _, policy := range []string{"delete", "compact"} {
+		t.Run(policy, func(t *testing.T) {
+			virtual(t, func(t *testing.T) {
+				c := start(t, t.TempDir(), 1)
+				c.create("orders", 1, "cleanup.policy="+policy)
+				c.write("orders", 0, 0, 10)
+				early := pauseAround()
+				c.write("orders", 0, 10, 20)
+				late := pauseAround()
+				c.write("orders", 0, 20, 30)
+				c.backup()
+				c.delete("orders")
+				has(t, c.restoreTopic(Restore{Until: early}, "orders"), "orders", 0, "0 to 10")
+				c.backup()
+				c.delete("orders")
+				has(t, c.restoreTopic(Restore{Until: late}, "orders"), "orders", 0, "0 to 20")
+			})
+		})
+	}
+}
+
 func TestTheLastRecordsAreFoundBeforeTheSkippedOffsets(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 1)

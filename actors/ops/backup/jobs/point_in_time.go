@@ -14,13 +14,19 @@ import (
 )
 
 // chooseUntil returns the version that shows best what a topic was at a time, cut at that time. Of several
-// topics that had the name, it takes the newest one that had records by then.
+// topics that had the name, it takes the one of the next backup, or else the newest one that had records by
+// then. A later topic may have only some of them, if it comes from a restore up to an earlier time.
 func (r *restore) chooseUntil(ctx context.Context, all []*version) (*version, error) {
-	name := all[0].topic.Name
-	for len(all) > 0 {
+	name, first := all[0].topic.Name, all[0]
+	for _, v := range all {
+		if v.summary != nil && !v.summary.Time.Before(r.opts.Until) {
+			first = v
+		}
+	}
+	for {
 		var same, others []*version
 		for _, v := range all {
-			if v.topic.source.ID == all[0].topic.source.ID {
+			if v.topic.source.ID == first.topic.source.ID {
 				same = append(same, v)
 			} else {
 				others = append(others, v)
@@ -29,10 +35,12 @@ func (r *restore) chooseUntil(ctx context.Context, all []*version) (*version, er
 		if best, err := r.bestUntil(ctx, same); best != nil || err != nil {
 			return best, err
 		}
-		all = others
+		if len(others) == 0 {
+			return nil, fmt.Errorf("the bucket has no record of topic %s up to %s", name,
+				r.opts.Until.UTC().Format(time.RFC3339))
+		}
+		all, first = others, others[0]
 	}
-	return nil, fmt.Errorf("the bucket has no record of topic %s up to %s", name,
-		r.opts.Until.UTC().Format(time.RFC3339))
 }
 
 // bestUntil compares the versions of one topic, and returns nil if none has a record up to the time. A backup
