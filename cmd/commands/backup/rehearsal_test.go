@@ -5,13 +5,17 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // running returns a cluster with a backup of ten records in a tiered and in an ordinary topic.
@@ -176,6 +180,35 @@ func TestAClusterIsRestoredUntilATime(t *testing.T) {
 			}
 		}
 		third.reads("orders", 0, 0, gap+21, skipped(10, 20))
+	})
+}
+
+func TestARestoreUntilATimeLeavesTheBucketToAnOwnerThatIsBack(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old, id := running(t)
+		until := pauseAround()
+		old.Kill()
+		next := start(t, old.bucket, 1)
+		next.SlowDisk(1, 3*time.Second) // The copy outlasts the first heartbeat of the restarted owner.
+		var restarting sync.WaitGroup
+		defer restarting.Wait()
+		restarting.Go(func() {
+			for backoff.Sleep(next.ctx, 100*time.Millisecond) == nil {
+				listed, err := kmsg.NewPtrMetadataRequest().RequestWith(next.ctx, next.client.Broker(1))
+				isPlain := func(topic kmsg.MetadataResponseTopic) bool { return *topic.Topic == "plain" }
+				if err == nil && slices.ContainsFunc(listed.Topics, isPlain) { // The copy has begun.
+					old.Restart()
+					return
+				}
+			}
+		})
+		_, err := next.run(&Restore{From: old.bucket, Until: until, Yes: true}, false, nil)
+		says(t, fmt.Sprint(err), "cluster "+id+" still writes",
+			"run: chronik-server restore --from "+old.bucket+" --bucket-only --take-over --yes")
+		old.backup()
+		next.reads("plain", 0, 0, 10)
+		result[jobs.Report](next, &Restore{From: old.bucket, BucketOnly: true, TakeOver: true, Yes: true})
+		next.backup()
 	})
 }
 

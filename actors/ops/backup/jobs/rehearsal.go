@@ -32,7 +32,24 @@ func (r *restore) runCopying(ctx context.Context) error {
 		r.report.State = Rehearsed
 		return nil
 	}
+	if err := r.recheckOwner(ctx); err != nil {
+		return fmt.Errorf("the records are restored, but the bucket is not taken; --bucket-only does that: %w",
+			err)
+	}
 	return r.takeBucket(ctx)
+}
+
+// recheckOwner repeats checkOwner after the copy, which may have taken hours. The owner may have come back
+// meanwhile, or another cluster may have taken its place.
+func (r *restore) recheckOwner(ctx context.Context) (err error) {
+	if r.ownership, err = r.Store.prefix.ReadOwnership(ctx); err != nil {
+		return err
+	}
+	r.refusal = refusal{accepting: RestoreOptions{From: r.opts.From, BucketOnly: true}}
+	if err := r.checkOwner(ctx); err != nil {
+		return err
+	}
+	return r.refusal.err()
 }
 
 // wantedForCopy is wanted for a restore that copies.
