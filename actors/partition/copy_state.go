@@ -50,6 +50,9 @@ type CopyState struct {
 	EmptyAt int64 `json:"empty_at,omitempty"`
 	// LostBelow is like that of image.Copy, for a partition that was resumed after Remnant.NoteLoss.
 	LostBelow protocol.Offset `json:"lost_below,omitempty"`
+	// Transactional says that it has copied a batch of a transaction. Its producers do not show that after a
+	// truncation, or once they have expired.
+	Transactional bool `json:"transactional,omitempty"`
 
 	Fork *Fork `json:"fork,omitempty"` // nil until the partition has stopped following
 }
@@ -177,6 +180,7 @@ func (s *CopyState) Reached(target *image.Copy) bool {
 
 // took notes a batch that has been appended or proposed.
 func (s *CopyState) took(b batch.Batch) {
+	s.Transactional = s.Transactional || s.Phase == image.Following && b.IsTransactional()
 	if s.Phase == image.Following && b.Count() > 0 && b.BaseOffset() >= s.Last.Next {
 		s.Last = Fingerprint{
 			Base: b.BaseOffset(), Next: b.NextOffset(), Epoch: s.SourceEpoch, CRC: b.CRC(), Count: b.Count(),

@@ -146,6 +146,9 @@ func (m *Machine) applyBatches(entries []applier.Entry, first int, results []any
 		m.copy.took(one)
 		at++
 	}
+	if m.copy.Transactional && !m.replica.CopyState().Transactional {
+		m.replica.publishCopyState(m.copy)
+	}
 	clear(m.run)
 	return next, nil
 }

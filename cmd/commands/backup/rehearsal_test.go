@@ -113,6 +113,33 @@ func TestARehearsalChangesNothingInTheBucket(t *testing.T) {
 	})
 }
 
+func TestAnOutdatedRehearsalDoesNotTakeTheBucketUnasked(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		live, _ := running(t)
+		next := start(t, live.bucket, 1)
+		result[jobs.Report](next, &Restore{From: live.bucket, Rehearse: true, Yes: true})
+		next.write("plain", 0, gap+10, gap+30)
+		live.write("plain", 0, 10, 11)
+		live.create("later", 1)
+		name := live.backup().Name
+		live.Kill()
+
+		command := &Restore{From: live.bucket, BucketOnly: true, Yes: true}
+		next.fails(command, "backup "+name+" has records that this cluster lacks, of later, plain.")
+		next.fails(command, "--bucket-only --take-over")
+		command.TakeOver = true
+		result[jobs.Report](next, command)
+	})
+}
+
+func TestARestoreUntilATimeAfterTheBackupSaysSo(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c, _ := running(t)
+		c.write("plain", 0, 10, 12)
+		says(t, notes(c.restoreTopic(Restore{As: "copy", Until: pauseAround()}, "plain")), "is older than that time")
+	})
+}
+
 func TestAClusterTakesItsBucketBack(t *testing.T) {
 	for _, interimBackup := range []bool{false, true} {
 		t.Run(map[bool]string{false: "without a backup in between", true: "after a backup"}[interimBackup], func(t *testing.T) {

@@ -1,7 +1,6 @@
 package mirrors
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -14,8 +13,12 @@ import (
 // finalTimeout is how long the command waits for open transactions. Most end after a minute.
 const finalTimeout = 75 * time.Second
 
-var errStillOpen = errors.New("a topic that has diverged is read-only now, but still has an open " +
-	"transaction; see transaction list, and repeat the command when it has ended")
+// silentWait is how long it does so without saying why.
+const silentWait = 3 * time.Second
+
+// stillOpen says which topics have an open transaction, and how to end it.
+const stillOpen = "these topics are read-only now, but still have an open transaction: %s. " +
+	"chronik-server transaction list shows it, and transaction abort ends it"
 
 // countStrays counts the committed records that the source lacks.
 func (w *adding) countStrays() error {
@@ -121,7 +124,7 @@ func (w *adding) giveUpStrays(topic *api.PlannedTopic, saved *strays, confirmed 
 
 // awaitFinal returns the named topics once nothing can be added to them.
 func (w *adding) awaitFinal(names []string) ([]api.PlannedTopic, error) {
-	for began, polls := time.Now(), 0; time.Since(began) < finalTimeout; polls++ {
+	for began, polls, told := time.Now(), 0, false; ; polls++ {
 		if err := w.makePlan(); err != nil {
 			return nil, err
 		}
@@ -129,12 +132,23 @@ func (w *adding) awaitFinal(names []string) ([]api.PlannedTopic, error) {
 			_, confirmed := slices.BinarySearch(names, t.Name)
 			return !confirmed
 		})
-		if !slices.ContainsFunc(diverged, func(t api.PlannedTopic) bool { return !t.Final }) {
+		var open []string
+		for _, topic := range diverged {
+			if !topic.Final {
+				open = append(open, topic.Name)
+			}
+		}
+		switch waited := time.Since(began); {
+		case len(open) == 0:
 			return diverged, nil
+		case waited >= finalTimeout:
+			return nil, fmt.Errorf(stillOpen+"; then repeat the command", api.Few(open))
+		case waited >= silentWait && !told:
+			told = true
+			w.Note("Waiting, because "+stillOpen+".", api.Few(open))
 		}
 		if err := backoff.Sleep(w.Context, 4*pollBackoff.Pause(polls)); err != nil {
 			return nil, err
 		}
 	}
-	return nil, errStillOpen
 }

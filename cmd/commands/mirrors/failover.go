@@ -216,7 +216,7 @@ func (w *switching) printAdvice() {
 		w.Note("Keep clients away from the source, and run mirror reverse there when it is back.")
 	} else if !w.request.Drill {
 		w.Note("A Chronik source becomes read-only once this cluster reaches it; run mirror reverse there. Keep " +
-			"clients away from Kafka.")
+			"clients away from it until then, and from Kafka for good.")
 	}
 }
 

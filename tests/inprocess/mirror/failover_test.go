@@ -57,6 +57,20 @@ func TestWithoutACutOnlyTopicsWithoutTransactionsAreOpened(t *testing.T) {
 	})
 }
 
+func TestADiscardedDrillHidesNoTransaction(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.transferred()
+		b.follow(a, "--without cuts")
+		b.mirror("failover m --drill --yes")
+		b.write("credits", "drill")
+		b.write("debits", "drill")
+		b.mirror("discard m --yes")
+		a.kill()
+		b.restart()
+		b.refuses("failover m --yes", "has transactions", "--as-is")
+	})
+}
+
 func TestWithoutACutAnOfflinePartitionMayHaveTransactions(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.start("a", 1), w.start("b", 3)

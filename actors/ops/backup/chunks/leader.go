@@ -164,6 +164,7 @@ func (l *Leader) open(p Partition) (*leaderLog, error) {
 		Compacted: int64(max(compaction.Compacted, compaction.Purged)),
 		Mapped:    int64(compaction.Mapped), Purged: int64(compaction.Purged),
 	}
+	state.Fork = int64(view.StartAbove(protocol.LeaderEpoch(replica.BaseTerm)))
 	if replica.Config().Tiered {
 		state.Untiered, state.Uploads = int64(view.Remote().End), uploadsOf(view.Remote().Segments)
 	}

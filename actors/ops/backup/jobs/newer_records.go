@@ -175,6 +175,10 @@ func (r *restore) noteCut() {
 	switch {
 	case !r.opts.Until.IsZero():
 		r.note("--until goes by the timestamps in each partition, so a transaction may come back in part.")
+		if backup := r.report.Backup; backup != nil && backup.Time.Before(r.opts.Until) {
+			r.note("Backup %s is older than that time, and lacks what was written in between. If the topics still "+
+				"exist, run chronik-server backup and restore again.", backup.Name)
+		}
 	case len(uncut) > 0:
 		r.note("These topics come from no backup, or from one of an earlier version, so transactions may come "+
 			"back in part: %s.", named(uncut))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -91,7 +92,7 @@ func (r *restore) restoreBucketOnly(ctx context.Context) (*Report, error) {
 		return nil, errors.New("a restore was begun and is not complete; repeat its command first")
 	}
 	r.report.Topics = []*Topic{}
-	if err := inOrder(ctx, r.checkOwner, r.checkNotEmpty); err != nil {
+	if err := inOrder(ctx, r.checkOwner, r.checkNotBehind); err != nil {
 		return nil, err
 	}
 	if err := r.concludePlan(); err != nil || r.opts.DryRun {
@@ -100,18 +101,59 @@ func (r *restore) restoreBucketOnly(ctx context.Context) (*Report, error) {
 	return r.report, r.takeBucket(ctx)
 }
 
-// checkNotEmpty refuses to give the bucket to a new cluster that has restored nothing yet.
-func (r *restore) checkNotEmpty(ctx context.Context) error {
-	if r.isOwner() || r.opts.TakeOver || len(userTopics(r.Env.Image())) > 0 {
+// checkNotBehind refuses to give the bucket to a new cluster that lacks records of the newest backup, since
+// its own backups would become the newest ones. A former owner may always take the bucket back.
+func (r *restore) checkNotBehind(ctx context.Context) error {
+	if r.isOwner() || r.opts.TakeOver {
 		return nil
 	}
-	former, err := r.Store.prefix.FormerOwner(ctx, r.ownership)
-	if former == 0 && err == nil {
+	if former, err := r.Store.prefix.FormerOwner(ctx, r.ownership); former > 0 || err != nil {
+		return err
+	}
+	if len(userTopics(r.Env.Image())) == 0 {
 		r.refusal.accepting.TakeOver = true
 		r.refusal.add("this cluster has no topics: it could not be restored afterwards, and its empty backups " +
 			"would be the newest ones. Without --bucket-only the command restores it and takes the bucket")
+		return nil
+	}
+	all, err := r.Store.list(ctx, r.ownership)
+	if err != nil {
+		return err
+	}
+	newest, m, _, err := r.Store.newest(ctx, all)
+	if m == nil {
+		return err
+	}
+	names, err := r.topicsBehind(ctx, m)
+	if len(names) > 0 {
+		r.refusal.accepting.TakeOver = true
+		r.refusal.add("backup %s has records that this cluster lacks, of %s. To get them, delete all topics and "+
+			"restore without --bucket-only", newest.name, named(names))
 	}
 	return err
+}
+
+// topicsBehind returns the topics of a backup that this cluster lacks, or has restored to an earlier offset.
+func (r *restore) topicsBehind(ctx context.Context, m *manifest.Manifest) (names []string, err error) {
+	var restored []*image.Topic
+	for i := range m.Topics {
+		switch was, topic := &m.Topics[i], r.Env.Image().TopicByID(image.TopicID(m.Topics[i].ID)); {
+		case !was.Covered || was.Name == image.AuditTopic:
+		case topic == nil || len(topic.Partitions) < len(was.Partitions):
+			names = append(names, was.Name)
+		default:
+			restored = append(restored, topic)
+		}
+	}
+	all, backedUp := extentsOf(restored), m.TopicsByID()
+	_, err = r.askLeaders(ctx, all, queryTimeout, r.describeAt, func(int) {})
+	for _, e := range all {
+		saved := backedUp[manifest.TopicID(e.topic.ID)].Partition(e.index).Records
+		if saved != nil && (e.log == nil || e.log.Fork < saved.End) {
+			names = append(names, e.topic.Name)
+		}
+	}
+	return slices.Compact(names), err
 }
 
 // takeBucket makes this cluster the owner with the topics that it has.

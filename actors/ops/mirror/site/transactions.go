@@ -10,9 +10,23 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 )
 
-// FindTransactions returns the step that notes whether partitions remember a producer with an open or an
-// ended transaction. A partition whose leader does not tell gets no entry. The step never fails.
+// FindTransactions returns the step that notes whether partitions have copied a transaction, or remember
+// the producer of one. A partition whose leader does not tell gets no entry. The step never fails.
 func (l Local) FindTransactions(places []Place, found map[Place]bool) steps.Step {
+	ends, remembers := Offsets{}, map[Place]bool{}
+	measure := func(c *kit.Context, done steps.Done) { l.Measure(places, ends)(c, done) }
+	return steps.InOrder(l.findTransactionalProducers(places, remembers), measure,
+		steps.Now(func(*kit.Context) error {
+			for place, has := range remembers {
+				if here := ends.Of(place); here.Err == nil && here.Copy != nil {
+					found[place] = has || here.Copy.State.Transactional
+				}
+			}
+			return nil
+		}))
+}
+
+func (l Local) findTransactionalProducers(places []Place, found map[Place]bool) steps.Step {
 	isTransactional := func(p kmsg.DescribeProducersResponseTopicPartitionActiveProducer) bool {
 		return p.CoordinatorEpoch >= 0 || p.CurrentTxnStartOffset >= 0
 	}
