@@ -124,7 +124,8 @@ func (g *Group) sentence(p *show.Printer) string {
 	case *g.Lag == 0:
 		parts = append(parts, "nothing left to read")
 	case g.NothingToRead:
-		parts = append(parts, "nothing left to read (the lag is only markers, skipped offsets, and aborted or compacted records)")
+		parts = append(parts,
+			"nothing left to read (the lag is only markers, skipped offsets, and aborted or compacted records)")
 	default:
 		parts = append(parts, show.Counted(*g.Lag, unit, unit+"s")+" behind")
 	}
