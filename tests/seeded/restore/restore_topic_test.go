@@ -60,7 +60,9 @@ func (h *history) restoreTopic() {
 		}
 	}
 	h.live.mustEqual(h.model)
-	h.count("topic restore equal")
+	if h.count("topic restore equal"); command.As == "" {
+		h.mustBackUp() // A node does that by itself, unless it writes backups only on request, as here.
+	}
 }
 
 // defaultBackup returns the backup that a command without --backup has to use. That is the newest one with the
@@ -81,7 +83,12 @@ func (h *history) defaultBackup(command *backup.Restore, newest *snapshot) *snap
 		must(err)
 	}
 	at := slices.IndexFunc(h.backups, func(s *snapshot) bool { return s.name == plan.Topics[0].Backup })
-	if at < 0 || h.backups[at].topics[name].id != newest.topics[name].id {
+	until, err := time.Parse(time.RFC3339Nano, command.Until)
+	must(err)
+	existed := func(p partition) bool { return len(p.records) > 0 && p.records[0].millis <= until.UnixMilli() }
+	// An earlier topic of that name is right too if it had records by then, since the later one is its copy.
+	if at < 0 || h.backups[at].topics[name].id != newest.topics[name].id &&
+		!slices.ContainsFunc(h.incarnations[h.backups[at].topics[name].id].partitions, existed) {
 		failf("--until %s takes another topic %s, from backup %s", command.Until, name, plan.Topics[0].Backup)
 	}
 	command.Backup = h.backups[at].name // An upload may change the choice before the restore runs.
