@@ -16,7 +16,8 @@ type puncher interface {
 }
 
 // MayLend reports whether sendfile may be used on a file whose bytes may later be passed to [Zero]. A socket
-// refers to the cached pages until its peer has read them, and Zero cannot see that on every file system.
+// refers to the cached pages until its peer has read them, and Zero cannot see that on every file system, or
+// where mincore is refused.
 func MayLend(f File) bool {
 	fd, ok := f.Fd()
 	return !ok || evictsPages(fd)

@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"errors"
+	"sync"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -20,8 +21,8 @@ func (f *osFile) punch(from, to int64) (err error) {
 var folioBytes = int64(unix.Getpagesize()) * int64(unix.Getpagesize()/8)
 
 // evictsPages reports whether a file lies in the blocks of a local disk, so that its unused pages can be
-// evicted. Such a file system refuses an unknown flag of FIEMAP with EBADR, and others refuse the call. The
-// type of the file system would not show what lies below an overlay.
+// evicted, and whether pageInUse can see that. Such a file system refuses an unknown flag of FIEMAP with
+// EBADR, and others refuse the call. The type of the file system would not show what lies below an overlay.
 func evictsPages(fd uintptr) bool {
 	const fiemap, unknownFlag = 0xc020660b, 1 << 20
 	request := struct {
@@ -29,8 +30,15 @@ func evictsPages(fd uintptr) bool {
 		flags, _, _, _ uint32
 	}{length: 1, flags: unknownFlag}
 	_, _, errno := unix.Syscall(unix.SYS_IOCTL, fd, fiemap, uintptr(unsafe.Pointer(&request)))
-	return errno == unix.EBADR
+	return errno == unix.EBADR && hasMincore()
 }
+
+// hasMincore reports whether the process may call mincore, which a seccomp filter can refuse with any error.
+// The kernel accepts an empty range.
+var hasMincore = sync.OnceValue(func() bool {
+	_, _, errno := unix.Syscall(unix.SYS_MINCORE, 0, 0, 0)
+	return errno == 0
+})
 
 // pageInUse tries to evict the page with an offset, and reports whether it may have stayed. It uses mincore,
 // because cachestat needs Linux 6.5 and does not see through an overlay.
