@@ -300,6 +300,7 @@ func (a *Actor) onPeersBound(c *kit.Context, m server.Bound) {
 		return
 	}
 	a.node.raft = m.Addr
+	a.maybeReportOpen()
 }
 
 // onImageChanged stores the cluster id in the data directory when it first becomes known.
@@ -381,6 +382,7 @@ func (a *Actor) serve(c *kit.Context) {
 	a.node.publish(nil)
 	a.node.export(c)
 	a.clearObstacle(c)
+	a.maybeReportOpen()
 	a.callers.resumeDialing(c)
 	a.callers.answer(a.ready())
 	a.callers.notify(a.ready())
@@ -393,6 +395,7 @@ func (a *Actor) ready() Ready {
 func (a *Actor) onAdminOpened(c *kit.Context, m admin.Opened) {
 	a.node.http = m.Addr
 	a.node.report.SetAdminAddress(m.Addr, a.node.security != nil && a.node.security.http != nil)
+	a.maybeReportOpen()
 	if a.phase == binding {
 		a.serve(c)
 	}

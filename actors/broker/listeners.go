@@ -96,6 +96,7 @@ func (a *Actor) onBound(c *kit.Context, m listener.Bound) {
 		return
 	}
 	a.announce(c)
+	a.maybeReportOpen()
 	if rebound && a.phase == serving && a.children.named(listenerPrefix+m.Name).started {
 		c.Self().Child(listenerPrefix + m.Name).Tell(listener.Open{})
 	}

@@ -45,6 +45,10 @@ type Options struct {
 	// SetLogLevel is called when an administrator changes the log level at run time. If it is nil, the level
 	// cannot be changed.
 	SetLogLevel func(zerolog.Level)
+	// OnOpen, if set, is called once before Start returns a node: when the storage is recovered and the ports
+	// are bound. A node of a cluster may still wait for its quorum then. OnOpen must not block. Props and Spec
+	// ignore it.
+	OnOpen func(*Reloader)
 	// Recent returns the node's latest log lines, which the HTTP listener shows to administrators. If it is
 	// nil, no log is shown.
 	Recent func() []byte
@@ -91,6 +95,7 @@ type Options struct {
 
 	registry     *prometheus.Registry  // the node's own, behind its /metrics
 	onMonitor    func(*health.Monitor) // gets the health monitor once it runs; may be nil
+	onOpen       func(*security)       // calls OnOpen; nil without it, and after the call
 	needsConsole bool                  // settings that turn the console off are an error
 
 	// throttledCatchups is limits.catchups before it grew with the machine. A sender of moves assumes that the

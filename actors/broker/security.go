@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/broker/internal/report"
@@ -30,6 +31,7 @@ type security struct {
 	now     func() time.Time
 
 	certMonitors []*certs.Monitor
+	endpoints    []tlsEndpoint
 	metrics      *certs.Metrics
 	oauth        *login.OAuth      // nil without a token issuer
 	authQueue    *login.Queue      // limits the CPU time of authentication on all listeners
@@ -39,6 +41,7 @@ type security struct {
 
 	issuerProblems  func() []string // nil without a token issuer
 	listenerUsers   login.ListenerUsers
+	apiKey          atomic.Pointer[string] // admin.api_key; nil until the first reload
 	adminAccess     admin.Access
 	consoleRegistry console.Registry
 }
@@ -204,6 +207,7 @@ func (s *security) serverTLS(endpoint tlsfiles.Endpoint) (*tls.Config, error) {
 		return nil, err
 	}
 	s.certMonitors = append(s.certMonitors, reloader.Monitor)
+	s.endpoints = append(s.endpoints, tlsEndpoint{endpoint.Files, reloader})
 	return reloader.Server(), nil
 }
 
@@ -282,6 +286,7 @@ func (s *security) prepareAdminAccess(common admin.Access, inCluster, isNew bool
 	}
 	logins := s.httpLogins()
 	*access = common
+	access.RotatedKey = &s.apiKey
 	access.Update = func(access *admin.Access) {
 		state := s.view.policy.State()
 		current := &state.Config.Admin

@@ -35,10 +35,18 @@ type Running struct {
 // validates options.Config first, and returns a *config.Error if that is invalid. ctx bounds only the
 // startup; call Running.Stop to stop the node.
 func Start(ctx context.Context, options Options) (*Running, error) {
+	given := options.Config
+	given.Listeners = slices.Clone(given.Listeners) // The Reloader changes them.
 	if err := options.configure(); err != nil {
 		return nil, err
 	}
 	options.complete()
+	if onOpen := options.OnOpen; onOpen != nil {
+		if err := options.probeRegistryPort(ctx); err != nil {
+			return nil, err
+		}
+		options.onOpen = func(s *security) { onOpen(&Reloader{security: s, inForce: given}) }
+	}
 	if options.Metrics == nil { // otherwise the host exports the process metrics itself
 		options.registry.MustRegister(collectors.NewGoCollector(),
 			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))

@@ -161,3 +161,23 @@ func TestAReadThatPanicsIsOneThatFails(t *testing.T) {
 		t.Error("no error")
 	}
 }
+
+func TestAReloadDropsAKeyThatTheIssuerHasTakenBack(t *testing.T) {
+	provider := newIssuer(t)
+	token := sign(t, provider.rotate("old", newEC(t, elliptic.P256()), false), jose.ES256, claimsOf(nil))
+	oauth := provider.open(t)
+	if _, refusal := present(t, authenticatorOf(oauth), token); refusal != nil {
+		t.Fatal(refusal.Cause)
+	}
+	provider.rotate("next", newEC(t, elliptic.P256()), true)
+	if err := oauth.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, refusal := present(t, authenticatorOf(oauth), token); refusal == nil {
+		t.Error("the old key still lets in")
+	}
+	provider.fail(true)
+	if oauth.Reload(t.Context()) == nil {
+		t.Error("an issuer that is down is not reported")
+	}
+}

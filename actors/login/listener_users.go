@@ -1,7 +1,10 @@
 package login
 
 import (
+	"bytes"
+	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
@@ -10,9 +13,9 @@ import (
 const AnyListener = ""
 
 // ListenerUsers holds the credentials of the users that a node's configuration lists for its listeners. The
-// zero value is empty. After the last Add, any goroutine may call Find.
+// zero value is empty. One goroutine at a time may call Add, and any may call the other methods.
 type ListenerUsers struct {
-	credentials map[listenerUser]users.Credential
+	credentials atomic.Pointer[map[listenerUser]users.Credential] // Add replaces the map.
 }
 
 type listenerUser struct {
@@ -20,11 +23,11 @@ type listenerUser struct {
 	key      users.Key
 }
 
-// Add derives the credentials of a listener's users from their passwords. It fails for an invalid name.
+// Add derives the credentials of a listener's users from their passwords, and replaces those that they had.
+// It fails for an invalid name, and then changes nothing.
 func (l *ListenerUsers) Add(listener string, passwords map[string]string) error {
-	if l.credentials == nil {
-		l.credentials = map[listenerUser]users.Credential{}
-	}
+	all := map[listenerUser]users.Credential{}
+	maps.Copy(all, l.current())
 	for name, password := range passwords {
 		for _, mechanism := range users.Mechanisms() {
 			key := users.Key{User: name, Mechanism: mechanism}
@@ -35,11 +38,20 @@ func (l *ListenerUsers) Add(listener string, passwords map[string]string) error 
 			if err != nil {
 				return err
 			}
-			l.credentials[listenerUser{listener, key}] = credential
-			if _, taken := l.credentials[listenerUser{AnyListener, key}]; !taken {
-				l.credentials[listenerUser{AnyListener, key}] = credential
+			own, first := listenerUser{listener, key}, listenerUser{AnyListener, key}
+			if bytes.Equal(all[first].StoredKey, all[own].StoredKey) { // Both are missing for a new user.
+				all[first] = credential
 			}
+			all[own] = credential
 		}
+	}
+	l.credentials.Store(&all)
+	return nil
+}
+
+func (l *ListenerUsers) current() map[listenerUser]users.Credential {
+	if all := l.credentials.Load(); all != nil {
+		return *all
 	}
 	return nil
 }
@@ -47,7 +59,7 @@ func (l *ListenerUsers) Add(listener string, passwords map[string]string) error 
 // Names returns the names of the users of all listeners, in order.
 func (l *ListenerUsers) Names() []string {
 	var names []string
-	for user := range l.credentials {
+	for user := range l.current() {
 		names = append(names, user.key.User)
 	}
 	slices.Sort(names)
@@ -56,14 +68,14 @@ func (l *ListenerUsers) Names() []string {
 
 // Has reports whether any listener has a user.
 func (l *ListenerUsers) Has(name string) bool {
-	_, found := l.credentials[listenerUser{AnyListener, users.Key{User: name, Mechanism: users.SHA256}}]
+	_, found := l.current()[listenerUser{AnyListener, users.Key{User: name, Mechanism: users.SHA256}}]
 	return found
 }
 
 // ListenersOf returns the names of the listeners that have a user, in order.
 func (l *ListenerUsers) ListenersOf(name string) []string {
 	var listeners []string
-	for user := range l.credentials {
+	for user := range l.current() {
 		if user.key.User == name && user.listener != AnyListener {
 			listeners = append(listeners, user.listener)
 		}
@@ -80,6 +92,6 @@ func (l *ListenerUsers) Find(
 	if stored.Has(user) {
 		return stored.Find(user, m)
 	}
-	credential, found := l.credentials[listenerUser{listener, users.Key{User: user, Mechanism: m}}]
+	credential, found := l.current()[listenerUser{listener, users.Key{User: user, Mechanism: m}}]
 	return credential, found
 }

@@ -1,6 +1,8 @@
 package login
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -117,6 +119,21 @@ func (o *OAuth) Close() {
 	for _, issuer := range o.issuers {
 		issuer.close()
 	}
+}
+
+// Reload reads the JWKS of each issuer without waiting for its refresh interval. After an error, the earlier
+// keys stay in use. The receiver may be nil.
+func (o *OAuth) Reload(ctx context.Context) error {
+	if o == nil {
+		return nil
+	}
+	var failures []error
+	for _, issuer := range o.issuers {
+		if err := issuer.keys.await(ctx); err != nil {
+			failures = append(failures, fmt.Errorf("JWKS of %s: %w", issuer.options.Issuer, err))
+		}
+	}
+	return errors.Join(failures...)
 }
 
 // check validates an access token by the rules and the keys of the issuer that it names.

@@ -5,8 +5,8 @@
 // # Reloading
 //
 // A Reloader reads its files when a client connects, but at most once a second. It also reads them every ten
-// seconds, so that unusable files are reported before they affect a client. New connections get the new
-// certificate, and open connections are not disturbed.
+// seconds, so that unusable files are reported before they affect a client, and when Reload is called.
+// New connections get the new certificate, and open connections are not disturbed.
 //
 //	the files are                              the Reloader
 //	unchanged                                  does nothing

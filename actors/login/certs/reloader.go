@@ -3,6 +3,7 @@ package certs
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -65,7 +66,7 @@ type Reloader struct {
 	opened  time.Time    // the monotonic origin of next; the wall clock may be set back
 	next    atomic.Int64 // when to poll again
 
-	polling   sync.Mutex   // held during a poll; only taken with TryLock
+	polling   sync.Mutex   // held during a poll; only Reload waits for it
 	candidate *credentials // the changed files, kept so that refused ones are not checked every second
 	refused   string       // why the changed files are not in use
 
@@ -127,6 +128,32 @@ func (k *Reloader) poll() {
 	if int64(now) < k.next.Load() {
 		return // another goroutine has polled meanwhile
 	}
+	k.examine(now)
+}
+
+// Reload reads the files at once, and from now on opens them with the passwords in changed. It returns why
+// the files cannot be used; the earlier ones then stay in use.
+func (k *Reloader) Reload(changed Files) error {
+	k.polling.Lock()
+	defer k.polling.Unlock()
+	f := &k.files
+	f.Password, f.KeyPassword, f.CAPassword = changed.Password, changed.KeyPassword, changed.CAPassword
+	now := time.Since(k.opened)
+	if k.examine(now); k.next.Load() == int64(now+settled) { // A file was written a moment ago.
+		time.Sleep(settled)
+		k.examine(time.Since(k.opened))
+	}
+	if refused := k.Status().Refused; refused != "" {
+		return errors.New(refused)
+	}
+	inUse := k.current.Load().files // A wrong password for unchanged files would show only at the next start.
+	inUse.source = *f
+	_, err := inUse.decode()
+	return err
+}
+
+// examine reads the files, and publishes the status. The caller holds k.polling.
+func (k *Reloader) examine(now time.Duration) {
 	k.next.Store(int64(now + minPollInterval))
 	k.reloadIfOutdated()
 	k.refresh(now)

@@ -29,6 +29,8 @@ type Access struct {
 	// FirstUser checks the password of access.first_user on the bootstrap routes, until the node has metadata.
 	// It is nil without that setting, and on a node that has ever belonged to a cluster.
 	FirstUser *login.Authenticator
+	// RotatedKey, once it has a value, replaces that of Options.APIKey. It may be nil.
+	RotatedKey *atomic.Pointer[string]
 	// Certificate maps a verified client certificate to a principal. If it is nil, certificates are no login.
 	Certificate func(*x509.Certificate) (string, error)
 	// Starting reports whether the node has yet to catch up with the metadata. Nil means that it has caught up.
@@ -113,7 +115,7 @@ func (o *Options) authenticate(r *http.Request, bootstrap bool) (caller, *refusa
 	access, key := &o.Access, r.Header.Get(APIKeyHeader)
 	switch {
 	case o.APIKey != "" && key != "":
-		if subtle.ConstantTimeCompare([]byte(key), []byte(o.APIKey)) != 1 {
+		if subtle.ConstantTimeCompare([]byte(key), []byte(o.apiKey())) != 1 {
 			return who, unauthorized("header " + APIKeyHeader + " does not match admin.api_key")
 		}
 		who.trusted = true
@@ -145,6 +147,15 @@ func (a *Access) logInByCertificate(r *http.Request, who caller) (caller, *refus
 }
 
 func (o *Options) trustsLocal() bool { return o.APIKey == "" && !o.Access.RequireLogin }
+
+func (o *Options) apiKey() string {
+	if o.Access.RotatedKey != nil {
+		if key := o.Access.RotatedKey.Load(); key != nil {
+			return *key
+		}
+	}
+	return o.APIKey
+}
 
 // missingCredentials tells a caller without credentials which ones this node accepts.
 func (o *Options) missingCredentials(r *http.Request) *refusal {
