@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"sync/atomic"
 	"syscall"
@@ -75,28 +74,16 @@ func TestSystemdIsNotifiedUnlessTheNodeNeedsARestart(t *testing.T) {
 }
 
 func TestSystemdWatchdogFollowsItsVariables(t *testing.T) {
-	t.Chdir(t.TempDir()) // The length of a socket's path is limited.
-	const path = "notify"
-	socket, err := net.ListenPacket("unixgram", path)
-	if err != nil {
-		t.Fatal(err)
+	notifications := listenAsSystemd(t)
+	t.Setenv("WATCHDOG_USEC", "960000000")
+	t.Setenv("WATCHDOG_PID", fmt.Sprint(os.Getpid()+1))
+	if newSystemdWatchdog(zerolog.Nop()).every != 0 {
+		t.Error("the watchdog of another process is on")
 	}
-	defer socket.Close()
-	with := func(variable string) *systemdWatchdog {
-		return newSystemdWatchdog([]string{"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=960000000", variable})
-	}
-	otherProcess := fmt.Sprint("WATCHDOG_PID=", os.Getpid()+1)
-	for _, variable := range []string{otherProcess, "NOTIFY_SOCKET=", "WATCHDOG_USEC=0", "WATCHDOG_USEC=-1"} {
-		if with(variable).every != 0 {
-			t.Errorf("the watchdog is on with %s", variable)
-		}
-	}
-	watchdog := with(fmt.Sprint("WATCHDOG_PID=", os.Getpid()))
+	t.Setenv("WATCHDOG_PID", fmt.Sprint(os.Getpid()))
+	watchdog := newSystemdWatchdog(zerolog.Nop())
 	if err := watchdog.maybeNotify(); err != nil || watchdog.every != 2*time.Minute {
 		t.Fatalf("got %v and an interval of %v", err, watchdog.every)
 	}
-	message := make([]byte, 64)
-	if size, _, err := socket.ReadFrom(message); err != nil || string(message[:size]) != "WATCHDOG=1" {
-		t.Errorf("got %q, %v", message[:size], err)
-	}
+	notifications.expect("WATCHDOG=1")
 }

@@ -12,9 +12,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"strings"
 
 	"github.com/alecthomas/kong"
+	"github.com/coreos/go-systemd/v22/journal"
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -66,7 +68,7 @@ type commandLine struct {
 	FullHelp     fullHelpFlag     `name:"help-all" hidden:"" help:"Print the help with every subcommand."`
 
 	Init  setup.Command  `cmd:"" help:"Write the files of a cluster with TLS, logins and ACLs: certificates, configurations and client properties."`
-	Start startCommand   `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
+	Start startCommand   `cmd:"" help:"Run a node until SIGTERM or SIGINT; SIGHUP reloads it."`
 	Dev   dev.Command    `cmd:"" help:"Run a throw-away cluster on this machine, which leaves nothing behind."`
 	Chaos chaos.Command  `cmd:"" help:"Run your program against a throw-away cluster under faults, and check that it loses nothing."`
 	Topic topics.Command `cmd:"" help:"List, show, create, change and delete topics."`
@@ -148,14 +150,21 @@ type process struct {
 	start   starter
 	relays  map[string]string // of --dial-through; start fills it
 	recent  *recentLog        // what is logged goes there too; nil: it does not
+
+	hangups   chan os.Signal    // SIGHUP
+	opened    <-chan reloadFunc // gets one value when the node's storage and ports are open
+	toJournal bool              // stderr is connected to systemd's journal
 }
 
 func main() {
 	zerolog.TimeFieldFormat = eventlog.TimeFormat
-	recent, relays := new(recentLog), map[string]string{}
+	hangups := reloadSignals()
+	recent, relays, opened := new(recentLog), map[string]string{}, make(chan reloadFunc, 1)
+	toJournal, _ := journal.StderrIsJournalStream() // A malformed JOURNAL_STREAM names no journal.
 	os.Exit(run(process{
 		args: os.Args[1:], environ: os.Environ(), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr,
-		signals: stopSignals(), start: startBroker(recent, relays), recent: recent, relays: relays,
+		signals: stopSignals(), start: startBroker(recent, relays, opened), recent: recent, relays: relays,
+		hangups: hangups, opened: opened, toJournal: toJournal,
 	}))
 }
 
@@ -188,6 +197,10 @@ func run(p process) int {
 		fmt.Fprintln(p.stdout, admin.ReadBuild())
 		return exitOK
 	}
+	if parsed.Command() == "start" {
+		return start(p, &line)
+	}
+	signal.Stop(p.hangups) // Every other command ends with its terminal.
 	line.Storage.Scrub.Config = line.Storage.Config
 	if flags := sessionFlags(parsed); flags != nil {
 		return inSession(p, parsed, flags)
@@ -201,7 +214,7 @@ func run(p process) int {
 	if command, ok := parsed.Selected().Target.Addr().Interface().(throwawayCommand); ok {
 		return runThrowaway(p, &line, command)
 	}
-	return start(p, &line)
+	panic("BUG: nothing runs the command " + parsed.Command())
 }
 
 // settings merges the sources. Its errors are ready to print. With asking the settings are only used to reach

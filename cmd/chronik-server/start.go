@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/broker"
@@ -36,16 +37,17 @@ type node interface {
 
 type starter func(ctx context.Context, settings config.Config, log zerolog.Logger) (node, error)
 
-// startBroker starts real nodes, which show the recent log to administrators.
-func startBroker(recent *recentLog, relays map[string]string) starter {
+// startBroker starts real nodes, which show the recent log to administrators. The channel opened
+// needs room for one value.
+func startBroker(recent *recentLog, relays map[string]string, opened chan<- reloadFunc) starter {
 	return func(ctx context.Context, settings config.Config, log zerolog.Logger) (node, error) {
 		var network broker.Network
 		if len(relays) > 0 {
 			network = &relayedNetwork{relays: relays}
 		}
 		running, err := broker.Start(ctx, broker.Options{
-			Network: network,
-			Config:  settings, Log: log, SetLogLevel: zerolog.SetGlobalLevel, Recent: recent.Lines,
+			Network: network, OnOpen: func(r *broker.Reloader) { opened <- r.Reload },
+			Config: settings, Log: log, SetLogLevel: zerolog.SetGlobalLevel, Recent: recent.Lines,
 			Pages: pages.New, Machine: describeMachine(os.ReadFile, runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1)),
 		})
 		if err != nil {
@@ -62,9 +64,16 @@ func stopSignals() <-chan os.Signal {
 	return signals
 }
 
-// start runs a node until it is told to stop or has to.
-func start(p process, line *commandLine) int {
-	settings, notes, err := line.settings(p.environ, false)
+// reloadSignals delivers SIGHUP. Signals that come during a reload cause one further reload.
+func reloadSignals() chan os.Signal {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGHUP)
+	return signals
+}
+
+// nodeSettings returns the settings of a node, or an error if it must not start with them.
+func (line *commandLine) nodeSettings(environ []string) (config.Config, []string, error) {
+	settings, notes, err := line.settings(environ, false)
 	problems := append(checks.MissingListener(&settings), settings.Exposures()...)
 	if err == nil && problems != nil {
 		err = &config.Error{Problems: problems}
@@ -75,6 +84,16 @@ func start(p process, line *commandLine) int {
 	if err == nil {
 		err = kubernetes.ApplyZone(&settings)
 	}
+	return settings, notes, err
+}
+
+// start runs a node until it is told to stop or has to.
+func start(p process, line *commandLine) int {
+	if p.toJournal {
+		p.stderr = journalWriter{p.stderr}
+	}
+	load := func() (config.Config, []string, error) { return line.nodeSettings(p.environ) }
+	settings, notes, err := load()
 	if err != nil {
 		printSettingsError(p.stderr, err)
 		return exitUsage
@@ -95,8 +114,12 @@ func start(p process, line *commandLine) int {
 	defer stopListening()
 	p.signals = debounceSignals(listening, p.signals)
 	go collectWhenIdle(ctx.Done())
-	watchdog := newSystemdWatchdog(p.environ)
+	watchdog := newSystemdWatchdog(log)
 	go watchdog.run(listening, log)
+	reloading, stopReloading := context.WithCancel(ctx)
+	defer stopReloading()
+	reloads := &reloader{load: load, log: log, firstLevel: settings.LogLevel, level: settings.LogLevel}
+	go reloads.run(reloading, p.opened, p.hangups)
 	running, signalled, err := startInterruptibly(ctx, cancel, p, settings, nodeLog)
 	if err != nil {
 		if !needsRestart(err) { // Otherwise the volume may hang, or still be in use.
@@ -111,7 +134,11 @@ func start(p process, line *commandLine) int {
 	log.Info().Str("kafka", running.Addr()).Str("advertised", settings.Advertise.Kafka).
 		Str("http", running.AdminAddr()).Dur("took", time.Since(begun)).Msg("chronik is ready")
 	watchdog.node.Store(&running)
-	return serve(p, running, settings.Limits.DrainTime, log)
+	if !serve(p, running, settings.Limits.DrainTime, log) {
+		return exitFailed
+	}
+	stopReloading()
+	return stop(p, running, settings.Limits.DrainTime, log)
 }
 
 func needsRestart(err error) bool {
@@ -174,8 +201,8 @@ func debounceSignals(ctx context.Context, signals <-chan os.Signal) <-chan os.Si
 	return passed
 }
 
-// serve waits until the node ends by itself or is told to, and returns the exit status.
-func serve(p process, running node, drain time.Duration, log zerolog.Logger) int {
+// serve waits until the node ends by itself or is told to, and reports whether it was told to.
+func serve(p process, running node, drain time.Duration, log zerolog.Logger) bool {
 	select {
 	case err := <-running.Done():
 		if reason, is := errors.AsType[*protocol.Error](err); is && reason.Message == discovery.RemovedReason {
@@ -185,16 +212,17 @@ func serve(p process, running node, drain time.Duration, log zerolog.Logger) int
 		} else {
 			log.Error().Err(err).Msg("chronik stopped after an error")
 		}
-		return exitFailed
+		return false
 	case sig := <-p.signals:
 		log.Info().Stringer("signal", sig).Dur("within", drain).
 			Msg("chronik is stopping; a second signal makes it exit at once")
+		return true
 	}
-	return stop(p, running, drain, log)
 }
 
 // stop drains the node unless a second signal comes, and returns the exit status.
 func stop(p process, running node, drain time.Duration, log zerolog.Logger) int {
+	tellSystemd(log, daemon.SdNotifyStopping)
 	ctx, cancel := context.WithTimeout(context.Background(), drain)
 	defer cancel()
 	stopped := make(chan error, 1)

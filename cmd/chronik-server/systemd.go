@@ -1,15 +1,15 @@
 package main
 
 import (
+	"bytes"
 	"context"
-	"math"
-	"net"
-	"os"
-	"strconv"
-	"strings"
+	"fmt"
+	"io"
 	"sync/atomic"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
+	"github.com/coreos/go-systemd/v22/journal"
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/internal/backoff"
@@ -25,19 +25,15 @@ type systemdWatchdog struct {
 	node   atomic.Pointer[node] // nil while the node starts, which may take any time
 }
 
-func newSystemdWatchdog(environ []string) *systemdWatchdog {
-	variables := make(map[string]string)
-	for _, pair := range environ {
-		name, value, _ := strings.Cut(pair, "=")
-		variables[name] = value
+func newSystemdWatchdog(log zerolog.Logger) *systemdWatchdog {
+	timeout, err := daemon.SdWatchdogEnabled(false)
+	if err != nil {
+		log.Warn().Err(err).Msg("systemd gets no watchdog notifications")
 	}
-	socket, pid := variables["NOTIFY_SOCKET"], variables["WATCHDOG_PID"]
-	micros, err := strconv.ParseUint(variables["WATCHDOG_USEC"], 10, 64)
-	if err != nil || socket == "" || pid != "" && pid != strconv.Itoa(os.Getpid()) {
-		return new(systemdWatchdog)
-	}
-	every := time.Duration(min(micros, math.MaxUint32)) * time.Microsecond / notificationsPerTimeout
-	return &systemdWatchdog{every: every, notify: func() error { return notifySystemd(socket, every) }}
+	return &systemdWatchdog{every: timeout / notificationsPerTimeout, notify: func() error {
+		_, err := daemon.SdNotify(false, daemon.SdNotifyWatchdog)
+		return err
+	}}
 }
 
 // run sends notifications until ctx ends, except while the node is not live.
@@ -62,16 +58,34 @@ func (w *systemdWatchdog) maybeNotify() error {
 	return w.notify()
 }
 
-// notifySystemd connects anew each time, since systemd may have been restarted.
-func notifySystemd(socket string, timeout time.Duration) error {
-	conn, err := net.Dial("unixgram", socket)
-	if err != nil {
-		return err
+// tellSystemd reports a change of the service's state. It does nothing unless systemd has asked for that.
+func tellSystemd(log zerolog.Logger, state string) {
+	if _, err := daemon.SdNotify(false, state); err != nil {
+		log.Error().Err(err).Str("state", state).Msg("systemd cannot be notified")
 	}
-	defer conn.Close()
-	if err := conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
-		return err
+}
+
+// journalPriorities has the priority of each level that is no error.
+var journalPriorities = map[string]journal.Priority{
+	"trace": journal.PriDebug, "debug": journal.PriDebug, "info": journal.PriInfo, "warn": journal.PriWarning,
+}
+
+// journalWriter puts its priority in front of each line, as sd-daemon(3) specifies; the journal removes it
+// again. zerolog begins a line with its level. Any other line says why the configuration cannot be used.
+type journalWriter struct{ to io.Writer }
+
+func (w journalWriter) Write(lines []byte) (int, error) {
+	var prefixed []byte
+	for line := range bytes.Lines(lines) {
+		level, _, _ := bytes.Cut(bytes.TrimPrefix(line, []byte(`{"level":"`)), []byte(`"`))
+		priority, known := journalPriorities[string(level)]
+		if !known {
+			priority = journal.PriErr
+		}
+		prefixed = fmt.Appendf(prefixed, "<%d>%s", priority, line)
 	}
-	_, err = conn.Write([]byte("WATCHDOG=1"))
-	return err
+	if _, err := w.to.Write(prefixed); err != nil {
+		return 0, err
+	}
+	return len(lines), nil
 }

@@ -35,6 +35,9 @@ var reserved = map[string]reservation{
 	"github.com/alecthomas/kong": {
 		[]string{"cmd"}, "so that a program that embeds the broker or its console links no command line",
 	},
+	"github.com/coreos/go-systemd/v22": {
+		[]string{"cmd/chronik-server"}, "so that a program that embeds the broker speaks to systemd itself",
+	},
 	"go.etcd.io/raft/v3": {
 		[]string{"raftactor"}, "so that nothing else depends on how consensus is done",
 	},
