@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Tries what "make dist" makes as its users would: installs the packages, runs the image, renders the chart.
 #
-#     packaging/check.sh            takes a minute; needs Linux and root
+#     packaging/check.sh            takes a few minutes; needs Linux and root
 #
 # Packages are installed in a copy of this machine (check/copy.sh) whose changes are thrown away, with a network
-# of its own, so that nothing here notices. Tools come from conda-forge and Debian.
+# of its own, so that nothing here notices. A second copy boots systemd (check/boot.sh).
+# Tools come from conda-forge and Debian.
 #
 # Not tried here: pulling and pushing images, since no Docker engine runs in CI. Archives for macOS are only looked into.
 set -euo pipefail
@@ -25,6 +26,7 @@ fill_tools() { micromamba create --yes --quiet --prefix "$1/conda" --channel con
 tools=$(cached packaging-tools fill_tools)
 PATH=$PATH:$tools/conda/bin
 { command -v curl && command -v openssl; } >/dev/null || apt_install curl openssl
+command -v systemd-nspawn >/dev/null || apt_install systemd systemd-container
 
 say "build for this machine"
 arch=$(go env GOARCH)
@@ -51,5 +53,9 @@ done
 say "packages and image, in a copy of this machine"
 mkdir "$work/copy"
 unshare --mount --pid --fork --kill-child packaging/check/copy.sh "$work/copy" "$work/dist"
+
+say "the service, under systemd in another copy"
+mkdir "$work/boot"
+unshare --mount packaging/check/boot.sh "$work/boot" "$work/dist"
 
 say "all is well"

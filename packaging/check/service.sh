@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# For the trials: puts a stand-in into the place of systemctl, since no systemd runs in the copy. For people and for
+# For the trials: puts a stand-in into the place of systemctl, since no systemd runs in that copy. For people and for
 # the scripts of packages it does with the service what its unit says, and notes in /run/asked what it was asked for.
 
 mkdir --parents /run/systemd/system # by which scripts see that systemd runs

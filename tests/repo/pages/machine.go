@@ -150,7 +150,7 @@ func (w *world) do(s *step) (string, error) {
 		return "", w.start(m)
 	case s.text == "systemctl stop chronik":
 		return "", w.stop(m)
-	case s.text == "journalctl -u chronik -n 1 -o cat | jq -r .error":
+	case s.text == "journalctl -t chronik-server -p err -n 1 -o cat | jq -r .error":
 		return w.exitReason(m)
 	case s.text == "systemctl restart chronik":
 		if err := w.stop(m); err != nil {
@@ -187,7 +187,7 @@ func (w *world) environ(m *machine) []string {
 	return append(usual, m.environ...)
 }
 
-// start returns at once, as systemctl does for a service of this kind.
+// start returns at once. Like systemctl it waits for no quorum, and unlike it for no storage.
 func (w *world) start(m *machine) (err error) {
 	m.process, err = node.Launch(node.Options{
 		Binary: w.binary, Config: w.here(m, configFile), Address: m.kafka, HTTP: m.http, Env: w.environ(m),
