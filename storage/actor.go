@@ -222,7 +222,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{&shard.Shard{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
 		Latency: latency, Scrubber: scrub, Site: s.config.Site, Metrics: s.config.Metrics, Salvaged: &s.salvaged,
-		FS: s.logsFS, Dropped: dropped,
+		FS: s.space.Guard(s.logsFS), Dropped: dropped,
 	}})
 }
 
@@ -240,6 +240,7 @@ func (s *storage) open(logger *zerolog.Logger) (*wal.WAL, error) {
 		return nil, err
 	}
 	s.dir, s.space = dir, janitor.NewSpace(s.config.FS, dir.Path("")).WithLog(s.config.WALDir)
+	s.shared.WatchInodes(s.space)
 	return log, nil
 }
 

@@ -252,7 +252,7 @@ func (r *resources) reconcilerSpec() kit.Spec {
 				return placement.Disk{}
 			}
 			// Without the reserved blocks, the percentage is the one that df prints.
-			return placement.Disk{Total: sum.Used + sum.Free, Free: sum.Free, Reserve: sum.Needed}
+			return placement.Disk{Total: sum.Used + sum.Free, Free: sum.Free, Reserve: sum.Unusable}
 		},
 		Metadata: r.child(nameMetadata), Partitions: r.child(namePartitions),
 		Raft: r.child(nameRaft),
@@ -286,6 +286,6 @@ func (r *resources) eventLogSpec() kit.Spec {
 	return eventlog.Spec(eventlog.Options{
 		Node: r.self, Recorder: r.report.Events, Process: r.eventLog.process, Peers: r.peers,
 		Log: r.options.Log, FS: r.options.FS, Dir: r.storage.home.Dir.Path("events"),
-		LacksSpace: r.storage.home.Space.Low,
+		LacksSpace: r.storage.home.Space.Scarce,
 	})
 }

@@ -469,7 +469,8 @@ func (j *janitor) onLook(c *kit.Context) {
 	switch {
 	case !changed:
 	case space.Low():
-		c.Log().Error().Int64("free", space.Free()).Msg("disk is nearly full; refusing new data")
+		c.Log().Error().Int64("free", space.Free()).Bool("lacks_inodes", space.LacksInodes()).
+			Msg("disk is nearly full; refusing new data")
 		j.config.WAL.Tell(walactor.Release{ReplyTo: c.Self()})
 	default:
 		c.Log().Info().Int64("free", space.Free()).Msg("disk has space again; accepting new data")

@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Space publishes whether the disks of the data directory and of the WAL have enough free space. The janitor
-// updates it, and any goroutine may read it.
+// Space publishes whether the disks of the data directory and of the WAL have enough free space, in bytes and
+// in inodes (inodes.go). The janitor updates it, and any goroutine may read it.
 type Space struct {
 	fsys vfs.FS
 	dir  string
@@ -18,17 +18,21 @@ type Space struct {
 	recent atomic.Pointer[vfs.Space]
 	// allowance is the number of bytes that followers may still take; see RefusesBatch.
 	allowance atomic.Int64
+	// unchecked is the number of files that may be created before the file system is asked again; see Guard.
+	unchecked atomic.Int64
 }
 
 // view is what the last look has shown: the disk that lacks space, else that of the data directory.
 type view struct {
-	dir      string
-	disk     vfs.Space
-	low      bool
-	walLacks bool  // the WAL has no space for its spare files
-	reserve  int64 // Limits.LowBytes
-	needed   int64 // free bytes from which on it is not low any more
+	dir                     string
+	disk                    vfs.Space
+	lacksBytes, lacksInodes bool
+	walLacks                bool  // the WAL has no space for its spare files
+	reserve                 int64 // Limits.LowBytes
+	needed                  int64 // free bytes from which on it is not low any more
 }
+
+func (v *view) low() bool { return v.lacksBytes || v.lacksInodes }
 
 // NewSpace returns the space of a directory. It counts as having space until the janitor has looked.
 func NewSpace(fsys vfs.FS, dir string) *Space {
@@ -46,15 +50,15 @@ func (s *Space) WithLog(dir string) *Space {
 
 // Low reports whether new data must be refused. It stays true until there is clearly more space than when it
 // became true.
-func (s *Space) Low() bool { return s.last.Load().low }
+func (s *Space) Low() bool { return s.last.Load().low() }
 
 // Scarce reports whether half of the space that Low keeps free is gone, or the WAL has no space for its spare
 // files. Compactions and snapshot transfers stop then: the rest is for the metadata, for deletions and for
 // the sorter. They could fill the disk between two checks of the janitor, so this asks the file system.
 func (s *Space) Scarce() bool {
 	v := s.last.Load()
-	disk, err := s.ask()
-	return v.walLacks || err == nil && disk.Free < v.reserve/2 // the janitor reports the error
+	disk, err := s.ask() // The janitor reports the error.
+	return v.walLacks || err == nil && (disk.Free < v.reserve/2 || !disk.HasInodes(inodeReserve(disk)/2))
 }
 
 // RefusesBatch reports whether a follower must not take a batch of that size, because space is Scarce. It
@@ -72,8 +76,17 @@ const allowanceShare = 4
 
 // Fits reports whether so many more bytes can be written without making space Low. It asks the file system.
 func (s *Space) Fits(bytes int64) bool {
-	disk, err := s.ask()
-	return err != nil || disk.Free-bytes >= s.Needed() // The janitor reports the error.
+	disk, err := s.ask() // The janitor reports the error.
+	return err != nil || disk.Free-bytes >= s.Unusable(disk)
+}
+
+// Unusable returns the free bytes of disk that new replicas must leave alone. That is more than all of them
+// if the disk is short of inodes.
+func (s *Space) Unusable(disk vfs.Space) int64 {
+	if !disk.HasInodes(neededInodes(disk)) {
+		return disk.Free + s.Needed()
+	}
+	return s.Needed()
 }
 
 // Recent returns the newest space that is known. That includes what a copy of a replica has just written,
@@ -89,6 +102,7 @@ func (s *Space) ask() (vfs.Space, error) {
 	disk, err := s.fsys.Free(s.dir)
 	if err == nil {
 		s.recent.Store(&disk)
+		s.unchecked.Store(uncheckedFiles(disk))
 	}
 	return disk, err
 }
@@ -125,24 +139,43 @@ func (s *Space) Needed() int64 { return s.last.Load().needed }
 // taken.
 func (s *Space) Shortage() error {
 	v := s.last.Load()
-	if !v.low {
+	if !v.low() {
 		return nil
 	}
-	return &ShortageError{Dir: v.dir, Free: v.disk.Free, Total: v.disk.Total, Needed: v.needed}
+	shortage := &ShortageError{Dir: v.dir, Free: v.disk.Free, Total: v.disk.Total}
+	if v.lacksBytes {
+		shortage.Needed = v.needed
+	}
+	if v.lacksInodes {
+		shortage.FreeInodes, shortage.TotalInodes = v.disk.FreeInodes, v.disk.TotalInodes
+		shortage.NeededInodes = neededInodes(v.disk)
+	}
+	return shortage
 }
 
 // ShortageError says that the disk is nearly full.
 type ShortageError struct {
 	Dir                 string
-	Free, Total, Needed int64 // bytes
+	Free, Total, Needed int64 // bytes; Needed is 0 if only inodes are short
+
+	FreeInodes, TotalInodes, NeededInodes int64 // all 0 if only bytes are short
 }
 
 // Error implements error.
 func (e *ShortageError) Error() string {
 	const mega = 1e6 // as disks are sold, and as df -H shows them
-	return fmt.Sprintf("the disk of %s is nearly full, so records are refused: %.0f MB of %.0f MB are free, "+
-		"and it takes %.0f MB; delete topics or records, shorten retention, or add space",
-		e.Dir, float64(e.Free)/mega, float64(e.Total)/mega, float64(e.Needed)/mega)
+	var figures string
+	if e.Needed > 0 {
+		figures = fmt.Sprintf("%.0f MB of %.0f MB are free, and it takes %.0f MB; ",
+			float64(e.Free)/mega, float64(e.Total)/mega, float64(e.Needed)/mega)
+	}
+	advice := "delete topics or records, shorten retention, or add space"
+	if e.NeededInodes > 0 {
+		figures += fmt.Sprintf("%d of %d inodes are free, and it takes %d; ",
+			e.FreeInodes, e.TotalInodes, e.NeededInodes)
+		advice = "delete topics with many partitions or segments, or enlarge the file system"
+	}
+	return fmt.Sprintf("the disk of %s is nearly full, so records are refused: %s%s", e.Dir, figures, advice)
 }
 
 // look asks the file system and reports whether Low changed. wanted is the space that the log lacks for
@@ -154,11 +187,10 @@ func (s *Space) look(limits Limits, wanted int64) (changed bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if disk.Free < wanted {
-			s.last.Store(&view{
-				dir: s.log, disk: disk, low: true, walLacks: true, reserve: limits.LowBytes, needed: wanted,
-			})
-			return !before.low, nil
+		now := before.next(s.log, disk, wanted, wanted)
+		if now.reserve, now.walLacks = limits.LowBytes, now.lacksBytes; now.low() {
+			s.last.Store(now)
+			return !before.low(), nil
 		}
 		wanted = 0
 	}
@@ -167,11 +199,25 @@ func (s *Space) look(limits Limits, wanted int64) (changed bool, err error) {
 		return false, err
 	}
 	least := max(limits.LowBytes, wanted, minFreeBytes)
-	now := &view{dir: s.dir, disk: disk, reserve: limits.LowBytes, needed: max(limits.EnoughBytes, least)}
-	now.low = disk.Free < least || before.low && before.dir == s.dir && disk.Free < now.needed
-	now.walLacks = disk.Free < wanted
+	now := before.next(s.dir, disk, least, max(limits.EnoughBytes, least))
+	now.reserve, now.walLacks = limits.LowBytes, disk.Free < wanted
 	s.last.Store(now)
-	return before.low != now.low, nil
+	return before.low() != now.low(), nil
+}
+
+// next returns the view of a disk that follows v. A shortage of bytes begins below least and ends at needed.
+func (v *view) next(dir string, disk vfs.Space, least, needed int64) *view {
+	leastInodes := inodeReserve(disk)
+	if v.dir == dir && v.lacksBytes {
+		least = needed
+	}
+	if v.dir == dir && v.lacksInodes {
+		leastInodes = neededInodes(disk)
+	}
+	return &view{
+		dir: dir, disk: disk, needed: needed,
+		lacksBytes: disk.Free < least, lacksInodes: !disk.HasInodes(leastInodes),
+	}
 }
 
 // minFreeBytes is what has to be free whatever the limits say: below it hardly any write succeeds.

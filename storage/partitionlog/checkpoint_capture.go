@@ -278,7 +278,8 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if err := l.files.removeBelow(&l.files.remotes, format.SuffixRemote, protocol.Offset(s.Remote)); err != nil {
 		return l.files.fail(err)
 	}
-	if !s.Shared.NoDirectory && !slices.Equal(s.Epochs, l.epochsWritten) {
+	// The State has the epochs, so their file can wait for a later checkpoint.
+	if !s.Shared.NoDirectory && !slices.Equal(s.Epochs, l.epochsWritten) && l.local.shard.shared.sparesInodes() {
 		if err := l.files.replace(format.NameEpochs, s.Epochs.File(), false); err != nil {
 			return l.files.failUnlessFull(err)
 		}

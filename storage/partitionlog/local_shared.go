@@ -19,7 +19,7 @@ const busyBytes = 8 << 20
 // the batch has to be written to the file.
 func (l *localLog) leaveShared(b batch.Batch, compact bool) bool {
 	shared := l.shard.shared
-	if shared == nil || shared.backlogged.Load() || l.replaying() {
+	if shared == nil || shared.writesThrough() || l.replaying() {
 		return false
 	}
 	if compact && l.shard.recentBytes >= busyBytes && shared.hasRoom.Load() {

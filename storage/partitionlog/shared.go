@@ -19,6 +19,7 @@ import (
 type Shared struct {
 	store      *sharedlog.Store
 	backlogged atomic.Bool
+	inodes     Inodes // may be nil
 	hasRoom    atomic.Bool
 	open       atomic.Int64 // len(logs)
 	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
@@ -79,6 +80,26 @@ func (s *Shared) Attach(c Config, group wal.GroupID) Config {
 // SetBacklogged says whether the sorter is too far behind. Meanwhile the logs write new batches to their
 // segment files themselves, which slows the producers down and keeps the backlog from growing.
 func (s *Shared) SetBacklogged(backlogged bool) { s.backlogged.Store(backlogged) }
+
+// Inodes describes the free inodes of a disk without a system call. janitor.Space implements it.
+type Inodes interface {
+	SpareInodes(forSpace bool) int64
+	UsesInodeReserve() bool
+}
+
+// WatchInodes has the logs create fewer files while inodes are short. It must precede the opening of a log.
+func (s *Shared) WatchInodes(inodes Inodes) { s.inodes = inodes }
+
+// writesThrough reports whether the logs write all new batches to their segments. They do not on a disk that
+// is about to refuse records for lack of inodes, where the backlog stays bounded anyway.
+func (s *Shared) writesThrough() bool {
+	return s.backlogged.Load() && (s.inodes == nil || !s.inodes.UsesInodeReserve())
+}
+
+// sparesInodes reports whether there are inodes for files that can wait. s may be nil.
+func (s *Shared) sparesInodes() bool {
+	return s == nil || s.inodes == nil || s.inodes.SpareInodes(false) > 0
+}
 
 // SetRoom says whether the disk has room for copies. Until it has, busy compacted logs leave their batches in
 // the shared log too, where an append needs no further space.

@@ -98,6 +98,7 @@ func (s *Set) Shortage() error {
 type Capacity struct {
 	Free, Used, Total int64
 	Needed            int64 // the sum of janitor.Space.Needed
+	Unusable          int64 // the sum of janitor.Space.Unusable
 }
 
 // Capacity sums up the file systems of the working disks, as their janitors have last seen them. A file
@@ -126,6 +127,7 @@ func (s *Set) capacityWith(home vfs.Space) (sum Capacity) {
 			counted = append(counted, seen.FileSystem)
 			sum.Free, sum.Used = sum.Free+seen.Free, sum.Used+seen.Total-seen.Reserved-seen.Free
 			sum.Total, sum.Needed = sum.Total+seen.Total, sum.Needed+space.Needed()
+			sum.Unusable += space.Unusable(seen)
 		}
 	}
 	return sum

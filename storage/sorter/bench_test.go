@@ -117,7 +117,7 @@ func (s *stored) measure(name string, work func() int64) {
 
 func (s *stored) sort(files []choice) (bytes int64) {
 	for p, _ := newPass(s.shared, plan{files: files, cacheBytes: storedBytes}); len(p.tasks) > 0; {
-		done := p.step(s.shared, stepBytes)
+		done := p.step(s.shared, stepBytes, stepFiles)
 		var flushes sync.WaitGroup
 		for i := 0; i < parallelFlushes && done.flush != nil; i++ {
 			flushes.Go(done.flush.run)

@@ -102,13 +102,13 @@ type outcome struct {
 	flush     *flush // that the copies need; nil if no log has had a turn
 }
 
-// step preloads files, or copies up to about limit bytes.
-func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
+// step preloads files, or copies up to about limit bytes into at most maxFiles segment files.
+func (p *pass) step(shared *partitionlog.Shared, limit int64, maxFiles int) (o outcome) {
 	if len(p.tasks) > 0 {
 		buffer := buffers.Get().(*[bufferBytes]byte)
 		defer buffers.Put(buffer)
 		if o.preloaded = p.preload.step(shared.Store(), limit, buffer[:]); o.preloaded == 0 {
-			o = p.copy(shared, limit, buffer[:min(bufferBytes, max(limit, minCopyBytes))])
+			o = p.copy(shared, limit, maxFiles, buffer[:min(bufferBytes, max(limit, minCopyBytes))])
 			p.copied = p.copied || o.bytes > 0
 		}
 	}
@@ -118,14 +118,14 @@ func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
 	return o
 }
 
-func (p *pass) copy(shared *partitionlog.Shared, limit int64, buffer []byte) (o outcome) {
+func (p *pass) copy(shared *partitionlog.Shared, limit int64, maxFiles int, buffer []byte) (o outcome) {
 	f := new(flush)
 	defer func() {
 		if o.flush == nil { // It has panicked, or has no tasks.
 			f.close()
 		}
 	}()
-	for files := 0; len(p.tasks) > 0 && o.bytes < limit && files < stepFiles; {
+	for files := 0; len(p.tasks) > 0 && o.bytes < limit && files < maxFiles; {
 		t := p.tasks[0]
 		if t.sort == nil {
 			t.sort = shared.BeginSort(t.group, t.offsets)
@@ -135,7 +135,7 @@ func (p *pass) copy(shared *partitionlog.Shared, limit int64, buffer []byte) (o 
 			continue
 		}
 		f.tasks, t.sort.Cold, t.needsCheckpoint = append(f.tasks, t), p.preload.cold, false
-		for !t.sort.Done() && t.failed == nil && o.bytes < limit && files+t.sort.Files() < stepFiles {
+		for !t.sort.Done() && t.failed == nil && o.bytes < limit && files+t.sort.Files() < maxFiles {
 			var bytes int64
 			bytes, t.failed = t.sort.Copy(buffer)
 			o.bytes += bytes

@@ -18,6 +18,9 @@ const (
 	minSealBytesIfLow = 64 << 10
 	// releaseTime is how long a pass waits for the files of the one before to go.
 	releaseTime = 10 * time.Second
+	// inodesPerFile is what the first copy into a segment may create: the segment, two indexes, the manifest,
+	// and the directory with its partition.metadata.
+	inodesPerFile = 6
 )
 
 // freeBytes asks the file system, because the sorter can fill it between two looks of the janitor.
@@ -35,16 +38,24 @@ func (s *sorter) sharedDiskIsFull() bool { return s.config.Space.Low() && s.conf
 // next file of the WAL, and the buffer by which a step exceeds its limit.
 //
 // While producers are refused anyway, a quarter of the reserve may be used. Otherwise a disk that is full of
-// a compacted topic would stay so, since only sorted segments are compacted.
+// a compacted topic would stay so, since only sorted segments are compacted. Without inodes there is no room.
 func (s *sorter) room() int64 {
 	free, reserve := s.freeBytes(), s.config.Space.Reserve()
 	switch {
+	case s.fileRoom(true) == 0:
+		return 0
 	case s.sharedDiskIsFull() && free < s.config.Space.Needed():
 		return free - reserve/4*3
 	case s.config.MaxKeptBytes > 0:
 		return free - reserve - bufferBytes
 	}
 	return free - reserve - bufferBytes - s.fileBytes
+}
+
+// fileRoom returns how many segment files the next step may write, given the inodes that the last call of
+// freeBytes has seen.
+func (s *sorter) fileRoom(forSpace bool) int {
+	return int(min(max(s.config.Space.SpareInodes(forSpace)/inodesPerFile, 0), stepFiles))
 }
 
 // reclaimFromWAL frees the space that a WAL with few writes would hold for long: surplus spares, and its own

@@ -12,6 +12,8 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
+var errNoInodes = errors.New("the disk has no inodes to spare")
+
 // stage is a part of a step. Each begins when the flush of the one before has ended, since they may write to
 // the same log.
 type stage int
@@ -85,12 +87,19 @@ func (s *sorter) continueStep(c *kit.Context) {
 
 // runStep runs a step of a pass, and returns the bytes that count against the rate.
 func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
-	if len(p.tasks) > 0 && !p.forSpace {
-		if limit = min(limit, s.room()); limit <= 0 || p == &s.pass && s.sharedDiskIsFull() {
+	files := 0
+	if len(p.tasks) > 0 {
+		if room := s.room(); !p.forSpace {
+			limit = min(limit, room)
+		}
+		if files = s.fileRoom(p.forSpace || p == &s.requests); files == 0 {
+			s.warn(c, errNoInodes, "cannot copy batches from the write-ahead log into their segment")
+			s.giveUp(p)
+		} else if !p.forSpace && (limit <= 0 || p == &s.pass && s.sharedDiskIsFull()) {
 			s.giveUp(p)
 		}
 	}
-	done := p.step(s.config.Shared, limit)
+	done := p.step(s.config.Shared, limit, files)
 	if done.bytes+done.preloaded > 0 && p == &s.pass {
 		s.copied, s.pollPause = c.Now(), 0
 	}

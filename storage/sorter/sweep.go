@@ -55,7 +55,8 @@ type sweep struct {
 	pass                      pass     // over toSettle
 }
 
-var errNoRoom = errors.New("the disk has no space above storage.reserve_bytes to copy the live records")
+var errNoRoom = errors.New(
+	"the disk has no space above storage.reserve_bytes, or no inodes, to copy the live records")
 
 // A sweep for space ends before the kept files, among which the policy chooses those that pay.
 func (w *sweep) forSpace() bool { return w.last < erasingFiles }

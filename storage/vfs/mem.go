@@ -23,6 +23,8 @@ type Mem struct {
 	locks    map[*memNode]bool
 	capacity int64 // bytes; 0 means no limit
 	used     int64 // bytes of all live files, without holes
+	inodes   int64 // 0 means no limit
+	names    int64 // files and directories, without the root
 	copies   int64 // how often Recopy was called
 }
 
@@ -76,6 +78,23 @@ func (m *Mem) SetCapacity(bytes int64) {
 	m.capacity = bytes
 }
 
+// SetInodes limits the number of files and directories. Creating one more fails with ENOSPC. A count of 0
+// removes the limit, and then Free reports no inodes.
+func (m *Mem) SetInodes(count int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.inodes = count
+}
+
+// takeInode counts a new file or directory, and reports whether the limit allows it.
+func (m *Mem) takeInode() bool {
+	if m.inodes > 0 && m.names >= m.inodes {
+		return false
+	}
+	m.names++
+	return true
+}
+
 // Open implements FS.
 func (m *Mem) Open(name string) (File, error) { return opened(m.open("open", name, false, false)) }
 
@@ -113,6 +132,9 @@ func (m *Mem) open(op, name string, writable, create bool) (*memFile, error) {
 	case node == nil && !create:
 		return nil, pathError(op, name, fs.ErrNotExist)
 	case node == nil:
+		if !m.takeInode() {
+			return nil, pathError(op, name, syscall.ENOSPC)
+		}
 		node = &memNode{links: 1, modified: time.Now()}
 		change(nameEdit{dir, base, node})
 	case node.isDir():
@@ -179,6 +201,9 @@ func (m *Mem) MkdirAll(dir string) error {
 			return pathError("mkdir", dir, syscall.ENAMETOOLONG)
 		}
 		if next == nil {
+			if !m.takeInode() {
+				return pathError("mkdir", dir, syscall.ENOSPC)
+			}
 			next = newMemDir()
 			change(nameEdit{at, part, next})
 		}
@@ -272,7 +297,10 @@ func (m *Mem) Free(string) (Space, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	total := cmp.Or(m.capacity, 1<<40)
-	return Space{Free: max(total-m.used, 0), Total: total, FileSystem: m.id}, nil
+	return Space{
+		Free: max(total-m.used, 0), Total: total, FileSystem: m.id,
+		FreeInodes: max(m.inodes-m.names, 0), TotalInodes: m.inodes,
+	}, nil
 }
 
 // change makes edits visible at once and notes them for the disk.
@@ -305,8 +333,9 @@ func (c *nameChange) apply() {
 	}
 }
 
-// unlink gives back the space of a file that loses its name.
+// unlink gives back the inode and the space of a file that loses its name.
 func (m *Mem) unlink(node *memNode) {
+	m.names--
 	if !node.isDir() {
 		node.links = 0
 		m.used -= node.content.allocated()

@@ -24,9 +24,9 @@ func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 	defer m.mu.Unlock()
 	c := crash{rng: rng, survives: map[*nameChange]bool{}, copies: map[*memNode]*memNode{}}
 	clone := NewMem()
-	clone.capacity, clone.copies = m.capacity, m.copies
+	clone.capacity, clone.inodes, clone.copies = m.capacity, m.inodes, m.copies
 	clone.root = c.node(m.root)
-	clone.used = usedBy(clone.root)
+	clone.used, clone.names = usedBy(clone.root), int64(len(c.copies)-1)
 	return clone
 }
 

@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"syscall"
@@ -129,6 +130,7 @@ func (osFS) Free(name string) (Space, error) {
 	return Space{
 		Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block,
 		Reserved:   max(int64(stat.Bfree)-int64(stat.Bavail), 0) * block,
+		FreeInodes: int64(min(stat.Ffree, math.MaxInt64)), TotalInodes: int64(min(stat.Files, math.MaxInt64)),
 		FileSystem: uint64(uint32(stat.Fsid.Val[0]))<<32 | uint64(uint32(stat.Fsid.Val[1])),
 		IsRoot:     isOnRootDevice(name),
 	}, nil

@@ -51,7 +51,11 @@ func (r *Remover) Wait() {
 
 func takesLong(fsys FS, name string) bool {
 	below := fsys
-	if w, ok := fsys.(interface{ Unwrap() FS }); ok {
+	for {
+		w, wraps := below.(interface{ Unwrap() FS })
+		if !wraps {
+			break
+		}
 		below = w.Unwrap()
 	}
 	if _, isReal := below.(osFS); !isReal {

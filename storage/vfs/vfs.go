@@ -93,17 +93,22 @@ type Info struct {
 type Space struct {
 	Free, Total int64
 	Reserved    int64 // the part of Total that is unused, but kept by the file system for a privileged user
+	// Each file and directory takes an inode. TotalInodes is 0 if the file system has no limit, as on btrfs.
+	FreeInodes, TotalInodes int64
 	// FileSystem is the same for all names on one file system, and differs between two. 0 stands for unknown.
 	FileSystem uint64
 	// IsRoot says that this is the root file system of the machine or the container.
 	IsRoot bool
 }
 
+// HasInodes reports whether at least count more files can be created.
+func (s Space) HasInodes(count int64) bool { return s.TotalInodes == 0 || s.FreeInodes >= count }
+
 // ErrLocked is returned by FS.Lock when another process, or another part of this one, holds the lock.
 var ErrLocked = errors.New("locked by another process")
 
-// IsNoSpace reports whether err is caused by a shortage that may pass: the disk is full, a disk quota is
-// exceeded, or the process or the system has no file descriptor left.
+// IsNoSpace reports whether err is caused by a shortage that may pass: the disk has no byte or no inode
+// left, a disk quota is exceeded, or the process or the system has no file descriptor left.
 func IsNoSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || IsNoDescriptor(err)
 }

@@ -15,6 +15,7 @@
 //	entryIndex    index.go          the groups, and the count of live entries in each file
 //	frameWriter   frame_writer.go   the numbers and the digest of the frames
 //	sparePool     spares.go         the spare files, and the size of new files
+//	inodeReserve  inodes.go         the empty files that hold inodes for new spares
 //	syncPipeline  sync_pipeline.go  the descriptors of pipelined fsyncs
 //	noticeQueue   keeper.go         what the keeper learns when a frame is durable
 //
@@ -23,7 +24,7 @@
 // # On-disk format
 //
 // A log is a directory of files <sequence>.wal, and of <sequence>.spare files that wait to be used again.
-// All integers are little endian. A file:
+// Empty <number>.inode files may be missing at any time. All integers are little endian. A file:
 //
 //	0      file header, 64 bytes, alone in its 512-byte sector
 //	512    head: one frame with the small state of all groups and the list of needed older files
@@ -135,7 +136,7 @@
 // space: starting a file uses up a spare, and gives back the file before unless that one holds live entries.
 // Entries are only accepted while there are two files more than live ones, so after them, and after any
 // number of crashes and starts, one spare is still there. See reserve.go. Kept files do not come back, so on
-// a full disk the log replaces them by shrinking its spares (shrink.go).
+// a full disk the log replaces them by shrinking its spares (shrink.go), with inodes of its own (inodes.go).
 //
 // Files may have any size: Options.FileBytes is the size of new ones, and of others when they are reused and
 // there is space for it. Only the blocks that a file really has on the disk count (size.go). All this

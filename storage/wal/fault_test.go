@@ -82,6 +82,9 @@ func TestAnyFailedOperationIsReportedAndLosesNothing(t *testing.T) {
 		count := 0
 		reached := false
 		fs := vfs.NewFaulty(disk, func(op vfs.Op) error {
+			if op.Kind == vfs.OpFree { // The janitor reports that error.
+				return nil
+			}
 			count++
 			if count-1 == failing {
 				reached = true

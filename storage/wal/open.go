@@ -58,6 +58,7 @@ func (w *WAL) open() error {
 			return err
 		}
 	}
+	w.spares.inodes.open(&w.dir)
 	if err := w.spares.adopt(spares); err != nil {
 		return err
 	}

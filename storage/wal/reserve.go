@@ -115,7 +115,9 @@ func (w *WAL) Maintain() error {
 			break
 		}
 	}
-	return w.spares.trim(max(w.options.KeepSpares, w.spares.wanted()))
+	err := w.spares.trim(max(w.options.KeepSpares, w.spares.wanted()))
+	w.spares.inodes.refill(&w.dir)
+	return err
 }
 
 // recycle turns the dead files into spares. The file that does not name them any more must be durable, and

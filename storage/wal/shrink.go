@@ -20,13 +20,17 @@ const (
 	regrowFiles = 4
 )
 
-// MakeRoom shrinks the spare files. With all of them present, that frees the space of two files.
+// MakeRoom shrinks the spare files. With all of them present, that frees the space of two files. It leaves
+// them alone on a disk that has bytes and lacks inodes, since small files would take more of those.
 func (w *WAL) MakeRoom() error {
 	if w.dir.failed != nil {
 		return w.dir.failed
 	}
 	if err := w.spares.trim(w.spares.wanted()); err != nil {
 		return err
+	}
+	if w.dir.hasFree(regrowFiles * w.spares.fileBytes) {
+		return w.Maintain()
 	}
 	w.spares.shrunk = true
 	if err := w.spares.resize(w.index.headBytes()); err != nil {

@@ -21,6 +21,7 @@ type sparePool struct {
 	dir       *directory
 	minSpares int   // Options.Spares
 	fullBytes int64 // Options.FileBytes
+	inodes    inodeReserve
 
 	files       []spare // largest first
 	lastName    uint64  // highest number in the name of a spare so far
@@ -80,7 +81,7 @@ func (p *sparePool) take() { p.files = p.files[1:] }
 // changes nothing.
 func (p *sparePool) allocate() error {
 	name := p.nextPath()
-	handle, err := p.dir.fsys.Create(name)
+	handle, err := p.inodes.create(p.dir, name)
 	if err == nil {
 		if err = handle.Preallocate(p.usual); err == nil {
 			err = handle.Sync()
@@ -94,6 +95,7 @@ func (p *sparePool) allocate() error {
 		}
 		_ = handle.Close()          // the error worth telling is err
 		_ = p.dir.fsys.Remove(name) // if it stays it is removed as too small by the next Open
+		p.inodes.refill(p.dir)
 	}
 	if vfs.IsNoSpace(err) {
 		return fmt.Errorf("%w: allocate %d bytes in %s: %w", ErrNoSpace, p.usual, p.dir.path, err)

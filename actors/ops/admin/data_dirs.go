@@ -25,7 +25,9 @@ const (
 // fullDisks returns the paths of the directories that take no records.
 func (s *Status) fullDisks() (paths []string) {
 	for _, dir := range s.Disks {
-		if dir.Full {
+		if dir.LacksInodes {
+			paths = append(paths, dir.Path+" (too few inodes)")
+		} else if dir.Full {
 			paths = append(paths, dir.Path)
 		}
 	}

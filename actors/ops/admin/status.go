@@ -123,6 +123,7 @@ type Disk struct {
 	UsedBytes   int64 `json:"used_bytes"` // 0 if the node does not report it
 	TotalBytes  int64 `json:"total_bytes"`
 	NeededBytes int64 `json:"needed_bytes"`
+	LacksInodes bool  `json:"lacks_inodes,omitempty"` // it is Full for lack of inodes, whatever bytes are free
 }
 
 // ClusterStatus is the cluster as this node sees it.

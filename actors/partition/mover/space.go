@@ -14,7 +14,8 @@ import (
 func (t *Table) Disks(settings Settings) (disks []placement.Disk) {
 	for _, disk := range t.Shards.Disks() {
 		if space, failure := disk.Space(); failure == nil && disk.Offline() == nil {
-			found := DiskOf(disk.Recent(), space.Needed())
+			recent := disk.Recent()
+			found := DiskOf(recent, space.Unusable(recent))
 			found.Path, found.Closed = disk.Path, settings.Cordons(disk.Path)
 			found.Slow = disk.Shards[0].Condition.Slow()
 			disks = append(disks, found)

@@ -67,7 +67,7 @@ func checkRequest(env *request.Env, r *kmsg.ProduceRequest) error {
 	case r.Acks < -1 || r.Acks > 1:
 		return protocol.Errorf(protocol.InvalidRequiredAcks, "acks must be -1, 0 or 1, not %d", r.Acks)
 	case env.Disk.Low():
-		return protocol.Errorf(protocol.KafkaStorageError, "the disk of the broker is almost full")
+		return protocol.Errorf(protocol.KafkaStorageError, "the broker's disk is low on space or inodes")
 	}
 	return nil
 }
@@ -182,7 +182,7 @@ func (b *planner) ready(replica *partition.Replica) error {
 		return protocol.Errorf(protocol.NotLeaderOrFollower, "")
 	}
 	if replica.LacksSpace() {
-		return protocol.Errorf(protocol.KafkaStorageError, "the disk of the partition is almost full")
+		return protocol.Errorf(protocol.KafkaStorageError, "the partition's disk is low on space or inodes")
 	}
 	want, have := replica.MinInSync(), replica.InSync()
 	if b.request.Acks == acksAll && have < want {

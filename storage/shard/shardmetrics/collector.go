@@ -15,6 +15,8 @@ var (
 		"Size of the file system of each directory of data_dirs.", dirLabel, nil)
 	freeMetric = prometheus.NewDesc("chronik_dir_free_bytes",
 		"Free space on the file system of each directory of data_dirs.", dirLabel, nil)
+	freeInodesMetric = prometheus.NewDesc("chronik_dir_free_inodes",
+		"Free inodes on the directory's file system; -1 if unlimited.", dirLabel, nil)
 	fullMetric = prometheus.NewDesc("chronik_dir_full",
 		"1 while the partitions in that directory refuse records for lack of space, else 0.", dirLabel, nil)
 	failedMetric = prometheus.NewDesc("chronik_dir_failed",
@@ -45,7 +47,9 @@ func New(shards *shard.Set) *Collector {
 
 // Describe implements prometheus.Collector.
 func (c *Collector) Describe(to chan<- *prometheus.Desc) {
-	own := []*prometheus.Desc{sizeMetric, freeMetric, fullMetric, failedMetric, failedShardsMetric}
+	own := []*prometheus.Desc{
+		sizeMetric, freeMetric, freeInodesMetric, fullMetric, failedMetric, failedShardsMetric,
+	}
 	for _, desc := range own {
 		to <- desc
 	}
@@ -96,6 +100,11 @@ func collectState(to chan<- prometheus.Metric, disk shard.Disk, failedShards int
 		flag(fullMetric, space.Low())
 		gauge(sizeMetric, space.Total())
 		gauge(freeMetric, space.Free())
+		if last := space.Last(); last.TotalInodes > 0 {
+			gauge(freeInodesMetric, last.FreeInodes)
+		} else {
+			gauge(freeInodesMetric, -1)
+		}
 	}
 }
 

@@ -13,7 +13,7 @@ func (r *Reporter) capacity() admin.Disk {
 	sum := r.Shards.Capacity()
 	return admin.Disk{
 		Full: r.Shards.Low(), FreeBytes: sum.Free, UsedBytes: sum.Used, TotalBytes: sum.Total,
-		NeededBytes: sum.Needed,
+		NeededBytes: sum.Needed, LacksInodes: r.Shards.Low() && r.Shards.Home().Space.LacksInodes(),
 	}
 }
 
@@ -27,7 +27,7 @@ func (r *Reporter) diskStates() (dirs []admin.DataDir) {
 		} else {
 			dir.Disk = admin.Disk{
 				Full: space.Low(), FreeBytes: space.Free(), UsedBytes: space.Used(), TotalBytes: space.Total(),
-				NeededBytes: space.Needed(),
+				NeededBytes: space.Needed(), LacksInodes: space.LacksInodes(),
 			}
 		}
 		for _, s := range r.Shards.FailedAlone(disk.Path) {
