@@ -2,7 +2,6 @@ package eventlog
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -20,7 +19,8 @@ const (
 	copies = 2
 	// linkTime is how long copies wait for links, before the next attempt.
 	linkTime     = 3 * time.Second
-	maxUnwritten = 1000 // bounds the unsent ones too
+	retryTime    = 5 * time.Second // after events could not be written
+	maxUnwritten = 1000            // bounds the unsent ones too
 	// TimeFormat is RFC 3339 with milliseconds.
 	TimeFormat = "2006-01-02T15:04:05.000Z07:00"
 )
@@ -32,7 +32,7 @@ type Options struct {
 	Process    *Process
 	FS         vfs.FS
 	Dir        string
-	LacksSpace func() bool
+	LacksSpace func() bool // reports whether the rest of the disk is for the WAL; may wait for the disk
 	Peers      *link.Peers // nil on a standalone node
 	Log        zerolog.Logger
 }
@@ -52,9 +52,11 @@ type Actor struct {
 	options   Options
 	store     store
 	timer     kit.Reminder
+	retry     kit.Reminder
 	unsent    []events.Event
 	unwritten []events.Event
-	dropped   int // from unwritten
+	gap       gap
+	stored    *gap // as on the disk; nil if it is not there
 }
 
 // Spec returns how to spawn the actor.
@@ -73,12 +75,15 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case Wake:
 		a.flush(c, false)
+	case retry:
+		a.retry.Stop()
+		a.save(c, nil, false)
 	case link.Noticed:
 		a.onNoticed(c, m)
 	case read:
-		m.replyTo.Tell(found{report: a.read(m.query)})
+		m.replyTo.Tell(found{report: a.read(c, m.query)})
 	case link.Incoming:
-		readMethod.Serve(m, func(query events.Query) (events.Report, error) { return a.read(query), nil })
+		readMethod.Serve(m, func(query events.Query) (events.Report, error) { return a.read(c, query), nil })
 	case kit.Stopping:
 		a.onStopping(c)
 	}
@@ -103,6 +108,11 @@ func (a *Actor) onStarted(c *kit.Context) {
 		}
 		started.Time = process.Began
 		a.options.Recorder.Record(started)
+	}
+	if a.stored = a.store.loadGap(); a.stored != nil {
+		if a.gap = *a.stored; a.gap.unwritten != 0 {
+			a.gap.lose(a.gap.unwritten, c.Now().UnixMilli())
+		}
 	}
 	a.flush(c, false)
 }
@@ -187,31 +197,50 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 	a.save(c, list, false)
 }
 
-// save leaves the reserve of a full disk to the WAL, until the node stops. What it cannot write is tried
-// again with the next event.
+// save leaves the last space of a full disk to the WAL, until the node stops. What it cannot write is tried
+// again, and becomes a gap if the actor ends before.
 func (a *Actor) save(c *kit.Context, list []events.Event, isLast bool) {
-	if a.unwritten = append(a.unwritten, list...); isLast || len(list) > 0 && !a.options.LacksSpace() {
+	if a.unwritten = append(a.unwritten, list...); isLast || len(a.unwritten) > 0 && !a.options.LacksSpace() {
 		var err error
 		if a.unwritten, err = a.store.append(c.Now(), a.unwritten); err != nil {
 			c.Log().Debug().Err(err).Msg("cannot write events; they stay in memory")
 		}
 	}
 	if excess := len(a.unwritten) - maxUnwritten; excess > 0 {
-		a.unwritten, a.dropped = slices.Delete(a.unwritten, 0, excess), a.dropped+excess
+		for _, e := range a.unwritten[:excess] {
+			a.gap.lose(e.Time.UnixMilli(), e.Time.UnixMilli())
+		}
+		a.unwritten = slices.Delete(a.unwritten, 0, excess)
+	}
+	if a.updateGap(c); len(a.unwritten) > 0 && !isLast && !a.retry.IsSet() {
+		a.retry.Set(c, retryTime, retry{})
 	}
 }
 
+// updateGap notes on the disk since when there are events that are only in memory.
+func (a *Actor) updateGap(c *kit.Context) {
+	if a.gap.unwritten = 0; len(a.unwritten) > 0 {
+		oldest := slices.MinFunc(a.unwritten, func(x, y events.Event) int { return x.Time.Compare(y.Time) })
+		a.gap.unwritten = oldest.Time.UnixMilli()
+	}
+	if a.stored != nil && *a.stored == a.gap {
+		return
+	}
+	if err := a.store.saveGap(a.stored, a.gap); err != nil {
+		c.Log().Debug().Err(err).Msg("cannot note which events are not written")
+	}
+	a.stored = a.store.loadGap()
+}
+
 // read returns the events that this node has. Its gaps continue "node N".
-func (a *Actor) read(query events.Query) events.Report {
+func (a *Actor) read(c *kit.Context, query events.Query) events.Report {
 	report := a.store.read(&query)
 	for _, e := range slices.Concat(a.unwritten, a.options.Recorder.Pending()) {
 		if query.Matches(&e) {
 			report.Events = append(report.Events, e)
 		}
 	}
-	if a.dropped > 0 {
-		report.Gaps = append(report.Gaps, fmt.Sprintf("could not write %d events to its disk", a.dropped))
-	}
+	a.gap.report(&report, &query, c.Now())
 	report.Keep(query.MaxEvents())
 	return report
 }

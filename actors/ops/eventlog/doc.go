@@ -5,10 +5,10 @@
 //	children  none
 //	owns      the folder events of the data directory; the events that could not be written to it
 //	on panic  rebuilt by the broker; the Recorder keeps what is pending
-//	loses     the events that it has taken and not written, or could not write
+//	loses     the events that it has taken and not written, or could not write; the latter leave a gap
 //	mailbox   one by one
 //	blocks    on disk, while it appends events or reads them; nothing else waits for that
-//	receives  Wake, read, link.Noticed, link.Incoming
+//	receives  Wake, retry, read, link.Noticed, link.Incoming
 //	sends     found, link.Notice, link.Answer
 //
 // Events matter most while the cluster has no quorum or no space, so they do not go through Raft. Each node
@@ -19,7 +19,8 @@
 //
 //	events/faults-MILLISECONDS.v1.jsonl    an events.Event on each line, from that time on
 //	events/routine-MILLISECONDS.v1.jsonl   the same, for the kinds with the trait Routine
-//	events/stopped                         is there from an orderly stop until the next start
+//	events/stopped, events/running         empty; has the first name from an orderly stop until the next start
+//	events/gap-FROM-UNTIL-UNWRITTEN.v1     empty; its name says which events could not be written (gap.go)
 //
 // The lines are fsynced only at an orderly stop, since that could delay the WAL. A power failure costs the
 // node its last ones, and a line that cannot be read is counted. Other files are left alone.

@@ -11,6 +11,9 @@ import (
 // Wake makes the actor take the events that are complete from the Recorder.
 type Wake struct{}
 
+// retry makes the actor write the events that it has only in memory.
+type retry struct{}
+
 // read asks for the events that this node has. The reply is found.
 type read struct {
 	query   events.Query

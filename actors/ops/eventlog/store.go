@@ -21,7 +21,7 @@ const (
 	maxFiles, fileBytes = 16, 512 << 10
 
 	faultsPrefix, routinePrefix, suffix = "faults-", "routine-", ".v1.jsonl"
-	stoppedName                         = "stopped"
+	stoppedName, runningName            = "stopped", "running"
 )
 
 // store is the folder of the events. It keeps no file open, since events are rare.
@@ -39,12 +39,13 @@ const (
 	abruptStop
 )
 
-// takeLastStop removes the note of an orderly stop. If that fails, the next crash may look like one.
+// takeLastStop withdraws the note of an orderly stop, and keeps its inode for the next one. If that fails,
+// the next crash may look like an orderly stop.
 func (s store) takeLastStop() lastStop {
 	if _, err := s.fs.Stat(s.dir); err != nil {
 		return unknownStop
 	}
-	switch err := s.fs.Remove(path.Join(s.dir, stoppedName)); {
+	switch err := s.fs.Rename(path.Join(s.dir, stoppedName), path.Join(s.dir, runningName)); {
 	case vfs.IsNotExist(err):
 		return abruptStop
 	case err != nil || s.fs.SyncDir(s.dir) != nil:
@@ -62,11 +63,30 @@ func (s store) noteOrderlyStop() error {
 			}
 		}
 	}
-	file, err := s.fs.Create(path.Join(s.dir, stoppedName))
+	err := s.fs.Rename(path.Join(s.dir, runningName), path.Join(s.dir, stoppedName))
+	if vfs.IsNotExist(err) {
+		err = s.createEmpty(stoppedName)
+	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(file.Close(), s.fs.SyncDir(s.dir))
+	return s.fs.SyncDir(s.dir)
+}
+
+func (s store) createEmpty(name string) error {
+	file, err := s.fs.Create(path.Join(s.dir, name))
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
+
+// ensureDir creates the folder. MkdirAll alone would also bring back a data directory that has vanished.
+func (s store) ensureDir() error {
+	if _, err := s.fs.Stat(path.Dir(s.dir)); err != nil {
+		return err
+	}
+	return s.fs.MkdirAll(s.dir)
 }
 
 func (s store) path(prefix string, start int64) string {
@@ -117,10 +137,8 @@ func (s store) append(now time.Time, list []events.Event) (unwritten []events.Ev
 // write appends lines to the newest file with a prefix, or begins the next one.
 func (s store) write(now time.Time, prefix string, lines []byte) error {
 	starts, err := s.starts(prefix)
-	if vfs.IsNotExist(err) { // MkdirAll would also bring back a data directory that has vanished.
-		if _, err = s.fs.Stat(path.Dir(s.dir)); err == nil {
-			err = s.fs.MkdirAll(s.dir)
-		}
+	if vfs.IsNotExist(err) {
+		err = s.ensureDir()
 	}
 	if err != nil {
 		return err

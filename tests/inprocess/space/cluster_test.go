@@ -61,6 +61,7 @@ func run(t *testing.T, disks []int64, change func(*config.Storage), test func(*t
 			n, s := &node{cluster: c, Node: member}, &member.Config
 			s.Storage.WALFileBytes, s.Storage.CheckpointBytes = fileBytes, 4*fileBytes
 			s.DataDir, s.Storage.ReserveBytes = "/data", 4*fileBytes
+			s.Bind.Metrics, s.Admin.APIKey = member.Hostname+":8080", "the-key-of-these-tests"
 			s.Log.SegmentBytes, s.Log.RetentionCheckInterval = fileBytes, checkEvery
 			if n.Disk.SetCapacity(disks[s.NodeID-1]); change != nil {
 				change(&s.Storage)
