@@ -187,7 +187,7 @@ const (
 	requestsPart = 4
 	requestPart  = 6 // for the largest request
 	// cachePart applies separately to indexes, fetch sessions, waiting fetches, the key maps of compaction,
-	// and Raft entries for lagging followers.
+	// Raft entries for lagging followers, parsed schemas, and schemas that are being parsed.
 	cachePart = 8
 )
 

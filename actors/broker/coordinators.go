@@ -140,6 +140,6 @@ func (r *resources) sharesSpec() kit.Spec {
 	}
 	return shares.Spec(shares.Options{
 		Table: env.Replicas, Image: env.Image, Configs: configs, DLQ: options,
-		Metrics: sharepartition.NewMetrics(r.options.registry), Log: r.options.Log,
+		Metrics: sharepartition.NewMetrics(r.options.registry), Account: r.budgets.account, Log: r.options.Log,
 	})
 }

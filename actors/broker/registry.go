@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/registry/access"
 	"github.com/chronik-go/chronik/actors/ops/registry/server"
 	"github.com/chronik-go/chronik/actors/registry"
+	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/actors/registry/rest"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -54,6 +55,10 @@ func (r *resources) prepareRegistry(common admin.Access) (err error) {
 		Limits: schema.Limits{
 			Bytes: int(settings.SchemaBytes), Depth: int(settings.SchemaDepth), References: int(settings.References),
 		},
+		ParserBytes: r.budgets.memory.cache,
+		Admit: func(records []catalog.Record, isNew bool) error {
+			return registry.Admit(r.budgets.account, records, isNew)
+		},
 		ClusterID: func() string { return env.Image().ClusterID() }, Log: r.options.Log,
 	})
 	requests := promauto.With(r.options.registry).NewCounterVec(prometheus.CounterOpts{
@@ -74,7 +79,7 @@ func (r *resources) prepareRegistry(common admin.Access) (err error) {
 	if r.options.Config.Admin.Registry.URL == "" {
 		r.security.consoleRegistry.BuiltIn = s.transport
 	}
-	r.schemas, r.report.Registry = s, s.status
+	r.schemas, r.report.Registry, r.report.Schemas = s, s.status, s.store.Footprint
 	return nil
 }
 
@@ -88,6 +93,7 @@ func (r *resources) registryOptions() registry.Options {
 		Node: env.NodeID, Store: env.Schemas, Image: env.Image, Static: env.Settings.Static,
 		Replicas: env.Replicas, Leaders: env.Leaders, Metadata: env.Metadata,
 		LogServer: r.child(nameRegistryLog), Links: r.links(), Log: r.options.Log,
+		CacheBytes: r.budgets.memory.cache,
 		// JSON needs up to six bytes for a character of a schema. A batch also has to fit the queue of a link.
 		MaxMessageBytes: int64(min(6*settings.Registry.SchemaBytes+10<<20, settings.Limits.PeerQueue/2)),
 	}

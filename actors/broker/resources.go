@@ -123,7 +123,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	r.table.Meter(r.options.registry)
 	r.telemetry = telemetry.Options{
 		Node: r.self, Image: r.current.Image, Metrics: telemetry.NewMetrics(r.options.registry),
-		Log: r.options.Log,
+		Account: r.budgets.account, Log: r.options.Log,
 	}
 	if r.telemetry.Collector, err = loadCollector(&r.options.Config.ClientMetrics); err != nil {
 		return err
@@ -181,6 +181,7 @@ func (r *resources) prepareRequests() {
 		Env: env, Budget: budget, Sessions: sessions, Settings: r.budgets.connSettings(&r.options),
 		Metrics: conn.NewMetrics(r.options.registry, sessions, budget), Faults: r.options.RequestFaults,
 	}
+	r.shared.ShareSessions.Account = account
 	r.report.Account, r.report.Mirrors = account, &progress.Board{Env: env}
 	r.report.DropAbandoned = func() { sessions.DropAbandoned(env.Now()) }
 	r.options.registry.MustRegister(r.report.Mirrors)

@@ -130,8 +130,8 @@ func (r *resources) metadataSpec() (kit.Spec, error) {
 		Log:       r.options.Log,
 		Identity:  r.storage.home.Dir,
 
-		AdmitReplicas: r.report.AdmitReplicas,
-		IsOn:          r.isOn,
+		AdmitReplicas: r.report.AdmitReplicas, Account: r.budgets.account,
+		IsOn: r.isOn,
 	}
 	if r.storage.home.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
 		if options.First, err = firstUser(&settings.Access); err != nil {

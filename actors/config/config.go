@@ -225,7 +225,7 @@ type Limits struct {
 	ExitAfterHang    time.Duration `toml:"exit_after_hang" scope:"node" default:"1m" range:"1s..,unlimited" help:"a node exits, in order to be restarted, when a hang has lasted this long and the other nodes can do without it; unlimited keeps it running"`
 	DrainTime        time.Duration `toml:"drain_time" scope:"node" default:"15s" range:"0s.." help:"time budget of a controlled shutdown, in which the node transfers its leaderships and finishes outstanding requests"`
 
-	StateMemory Size `toml:"state_memory" scope:"node" default:"0" range:"1MiB..,0,-1" help:"memory for replicas, groups, offsets, producers, transactional ids, connections and fetch sessions; at this limit new ones are refused. At least 1MiB; 0 derives it from memory.limit; may be unlimited"`
+	StateMemory Size `toml:"state_memory" scope:"node" default:"0" range:"1MiB..,0,-1" help:"memory for the state that clients create, such as replicas, groups, ACLs, schemas and connections; at this limit more is refused. At least 1MiB; 0 derives it from memory.limit; may be unlimited"`
 }
 
 // Storage is the table [storage]: the settings of the write-ahead log (WAL) and the reserve of free disk

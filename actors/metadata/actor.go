@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -52,6 +53,7 @@ type Options struct {
 	Health      *health.Monitor // may be nil
 
 	AdmitReplicas func(node int32, held, wanted int) error // see controller.Cluster
+	Account       *capacity.Account                        // see controller.Cluster
 	IsOn          func(systemtopics.Feature) bool          // see controller.Cluster
 }
 
@@ -101,7 +103,7 @@ func Spec(options Options) (kit.Spec, error) {
 	if options.Peers != nil {
 		cluster = clusterOf(options.NodeID, options.Peers, options.Health)
 	}
-	cluster.AdmitReplicas, cluster.IsOn = options.AdmitReplicas, options.IsOn
+	cluster.AdmitReplicas, cluster.Account, cluster.IsOn = options.AdmitReplicas, options.Account, options.IsOn
 	planner = planner.In(cluster)
 	options.Current.planner.Store(planner)
 	if len(options.Configured) == 0 {

@@ -2,6 +2,7 @@ package partition
 
 import (
 	"github.com/chronik-go/chronik/actors/partition/shares"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
@@ -12,6 +13,12 @@ import (
 func (p *Preparer) prepareShares(request any) applier.Prepared {
 	switch r := request.(type) {
 	case InitShares:
+		if !p.shares.Knows(r.Group) { // The coordinator has admitted the group, but maybe on another node.
+			bytes := int64(capacity.ShareStateBytes + len(r.Group))
+			if refusal := p.account.AdmitGrowth(capacity.ShareStates, p.topic, bytes); refusal != nil {
+				return refuse(refusal)
+			}
+		}
 		command, err := p.shares.Init(r.Group, r.StateEpoch, r.Start)
 		return proposeShares(command, err, SharesInited{Before: true})
 	case WriteShares:

@@ -56,6 +56,7 @@ func (t *table) convert(set *quotas.Set, now time.Duration) {
 		case 0:
 			m.paid.Store(gone)
 			delete(t.meters, of)
+			t.weight -= of.weight()
 		default:
 			t.meters[of] = m.successor(now, rate)
 		}

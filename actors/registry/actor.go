@@ -39,6 +39,7 @@ type Options struct {
 	LogServer kit.Address // this node's actor of LogServerSpec
 	// MaxMessageBytes is the max.message.bytes with which the topic is created.
 	MaxMessageBytes int64
+	CacheBytes      int64 // see catalog.Builder.SetCacheBytes
 	Log             zerolog.Logger
 }
 
@@ -80,7 +81,7 @@ func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		Log: &options.Log,
 		New: func() kit.Actor {
-			return &Actor{options: options, calls: map[uint64]pendingCall{}, log: newFollower(0)}
+			return &Actor{options: options, calls: map[uint64]pendingCall{}, log: newFollower(0, options.CacheBytes)}
 		},
 		Hang: kit.HangPolicy{Then: kit.Replace},
 	}

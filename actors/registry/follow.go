@@ -21,8 +21,8 @@ type follower struct {
 	reading, confirming, recording bool // whether such a call is in flight
 }
 
-func newFollower(group wal.GroupID) follower {
-	f := follower{replay: newReplay(), group: group, readDue: true, recordDue: true}
+func newFollower(group wal.GroupID, cacheBytes int64) follower {
+	f := follower{replay: newReplay(cacheBytes), group: group, readDue: true, recordDue: true}
 	f.caughtUp = group == 0
 	return f
 }
@@ -37,7 +37,7 @@ func (f *follower) learn(r response) {
 
 // startOver forgets what the actor has read, and its calls.
 func (a *Actor) startOver() {
-	a.log = newFollower(a.partition.Group)
+	a.log = newFollower(a.partition.Group, a.options.CacheBytes)
 	clear(a.calls)
 	a.gaps.storing = false
 	for _, one := range a.syncs {
@@ -99,7 +99,7 @@ func (a *Actor) onRead(c *kit.Context, node int32, r response) {
 		a.decideAppends(r)
 		log.end = max(log.end, r.End)
 		if !log.admit(node, r) {
-			log.replay, log.readDue = newReplay(), true
+			log.replay, log.readDue = newReplay(a.options.CacheBytes), true
 			return
 		}
 		r.err = log.apply(r)

@@ -34,8 +34,10 @@ type unreadableRecord struct {
 	reason string
 }
 
-func newReplay() *replay {
-	return &replay{builder: catalog.NewBuilder(), unreadable: map[[sha256.Size]byte]unreadableRecord{}}
+func newReplay(cacheBytes int64) *replay {
+	builder := catalog.NewBuilder()
+	builder.SetCacheBytes(cacheBytes)
+	return &replay{builder: builder, unreadable: map[[sha256.Size]byte]unreadableRecord{}}
 }
 
 // admit notes the node that has answered a read at r.next, and reports whether the replay can go on with it.

@@ -15,7 +15,7 @@ func TestAReplayAdmitsCompactionOnlyInTheLogThatItBeganWith(t *testing.T) {
 	}{
 		{1, 5, true, true}, {1, 10, true, false}, {2, 5, true, false}, {2, 5, false, true}, {1, 10, false, true},
 	} {
-		r := newReplay()
+		r := newReplay(0)
 		if !r.admit(1, response{responseHeader: responseHeader{End: 10, Compacted: true}}) {
 			t.Fatal("the first read was refused")
 		}

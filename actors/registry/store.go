@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 const (
@@ -81,6 +82,29 @@ func (s *Store) Status() (status Status) {
 		status.Ready, status.Problem = false, now.problem.Error()
 	}
 	return status
+}
+
+// Footprint yields what the catalog counts in a capacity account, with its topic as the user.
+func (s *Store) Footprint(yield func(string, capacity.Amount) bool) {
+	if c := s.state.Load().Catalog; c != nil {
+		yield(Topic, capacity.Amount{Count: int64(c.Counts().Schemas), Bytes: c.Bytes()})
+	}
+}
+
+// Admit returns an error unless an account has room for the records of a change. isNew says that they add a
+// schema.
+func Admit(account *capacity.Account, records []catalog.Record, isNew bool) error {
+	admit, bytes := account.AdmitGrowth, 0
+	if isNew {
+		admit = account.Admit
+	}
+	for _, record := range records {
+		bytes += len(record.Key) + len(record.Value)
+	}
+	if refusal := admit(capacity.Schemas, Topic, int64(bytes)); refusal != nil {
+		return catalog.Errorf(catalog.CodeNotPermitted, "%s", refusal.Message)
+	}
+	return nil
 }
 
 // Sync returns a catalog that includes every write that any node has acknowledged before the call. Without a

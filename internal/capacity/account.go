@@ -20,6 +20,9 @@ const Unlimited = math.MaxInt64
 // smallUserPart is the divisor of the memory that gives the most that a small user has of a resource.
 const smallUserPart = 256
 
+// growthPart is the divisor of the memory that gives how far existing things may grow beyond it.
+const growthPart = 16
+
 // Account is the account of one node. It is safe for concurrent use. A nil Account admits everything.
 type Account struct {
 	node   int32
@@ -32,11 +35,10 @@ type Account struct {
 
 type usage struct {
 	Amount
-	users      map[string]Amount
-	smallBytes int64 // of the small users together
+	users      map[string]Amount // lacks most of the small users of an observed resource
+	smallBytes int64             // of the small users together
 	refused    int64
 	log        zerolog.Logger // sampled
-	isObserved bool           // users lacks most of the small users
 
 	setting  string
 	maxCount func() int // nil unless the setting limits the count
@@ -62,12 +64,22 @@ func (a *Account) WatchCount(r Resource, setting string, maxCount func() int) {
 // Admit returns nil if a user may take so many more bytes of a resource. Their owner then adds them to its
 // Ledger. A resource without one has them added here, until Observe counts it again.
 func (a *Account) Admit(r Resource, user string, bytes int64) *protocol.Error {
+	return a.admit(r, user, bytes, false)
+}
+
+// AdmitGrowth is Admit for more of something that exists, such as a member of a group. That may exceed the
+// memory a little, so that it goes on working after new things have used the memory up.
+func (a *Account) AdmitGrowth(r Resource, user string, bytes int64) *protocol.Error {
+	return a.admit(r, user, bytes, true)
+}
+
+func (a *Account) admit(r Resource, user string, bytes int64, isGrowth bool) *protocol.Error {
 	if a == nil || a.memory == Unlimited {
 		return nil
 	}
 	a.mu.Lock()
-	if a.hasRoom(r, user, bytes) {
-		if a.usages[r].isObserved {
+	if a.hasRoom(r, user, bytes) || isGrowth && a.total+bytes-a.memory <= a.memory/growthPart {
+		if resources[r].isObserved {
 			a.add(holder{r, user}, Amount{1, bytes})
 		}
 		a.mu.Unlock()
@@ -152,7 +164,7 @@ func (a *Account) Observe(r Resource, users iter.Seq2[string, Amount]) {
 	defer a.mu.Unlock()
 	u := &a.usages[r]
 	a.total += sum.Bytes - u.Bytes
-	u.Amount, u.smallBytes, u.isObserved = sum, smallBytes, true
+	u.Amount, u.smallBytes = sum, smallBytes
 	clear(u.users)
 	for _, share := range append(largestSmall, kept...) {
 		u.users[share.User] = share.Amount

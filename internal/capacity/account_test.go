@@ -12,7 +12,13 @@ import (
 const memory = 256 << 20
 
 func TestAFullAccountKeepsRoomForOthers(t *testing.T) {
-	for flooded := range NumResources {
+	var withLedger []Resource
+	for r := range NumResources {
+		if !resources[r].isObserved {
+			withLedger = append(withLedger, r)
+		}
+	}
+	for _, flooded := range withLedger {
 		account := NewAccount(1, memory, zerolog.Nop())
 		ledger := account.Open()
 		ledger.Add(flooded, "flood", Of(255, 1<<20))
@@ -23,7 +29,7 @@ func TestAFullAccountKeepsRoomForOthers(t *testing.T) {
 		if refusal := account.Admit(flooded, "flood", 1); refusal == nil || !strings.Contains(refusal.Message, MemorySetting) {
 			t.Errorf("%s: got %v, want a refusal that names the setting", flooded, refusal)
 		}
-		for r := range NumResources {
+		for _, r := range withLedger {
 			admitted := int64(0)
 			for user := 0; account.Admit(r, fmt.Sprint(user), 1<<20) == nil; user++ {
 				ledger.Add(r, fmt.Sprint(user), Of(1, 1<<20))

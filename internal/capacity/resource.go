@@ -18,38 +18,50 @@ const (
 	TransactionalIDs
 	Connections
 	FetchSessions
+	ShareStates
+	ShareSessions
+	Metadata
+	Schemas
+	TelemetryClients
 	NumResources
 )
 
-// The costs in bytes. Ids, and the metadata of offsets, count with their length besides.
+// The fixed costs in bytes. Whatever a client can make longer, such as an id, counts with its size besides.
 const (
 	ReplicaBytes          = 15 << 10
 	GroupBytes            = 6 << 10
 	IdleGroupBytes        = 560 // its offsets count with their packed size
-	MemberBytes           = 1 << 10
 	OffsetBytes           = 250
 	ProducerBytes         = 700 // in each replica that knows the producer, with the copies of a leader
 	TransactionalIDBytes  = 250
 	ConnectionBytes       = 12 << 10
 	TLSConnectionBytes    = 20 << 10
 	SessionPartitionBytes = 250
+	ShareStateBytes       = 300     // of one share group in one replica
+	SharePartitionBytes   = 3 << 10 // of one share group in a partition that it is reading
 )
 
 var resources = [NumResources]struct {
-	name    string
-	user    string        // what its users are
-	code    protocol.Code // of a refusal
-	reserve int64         // the divisor of the memory
+	name       string
+	user       string        // what its users are
+	code       protocol.Code // of a refusal
+	reserve    int64         // the divisor of the memory
+	isObserved bool          // It has no Ledger; see Account.Observe.
 }{
-	Replicas:         {"replicas", "topic", protocol.PolicyViolation, 32},
-	Groups:           {"groups", "ids like", protocol.GroupMaxSizeReached, 32},
-	Offsets:          {"offsets", "groups like", protocol.InvalidCommitOffsetSize, 32},
-	Producers:        {"producers", "topic", protocol.ThrottlingQuotaExceeded, 32},
-	TransactionalIDs: {"transactional ids", "ids like", protocol.CoordinatorNotAvailable, 32},
+	Replicas:         {"replicas", "topic", protocol.PolicyViolation, 32, true},
+	Groups:           {"groups", "ids like", protocol.GroupMaxSizeReached, 32, false},
+	Offsets:          {"offsets", "groups like", protocol.InvalidCommitOffsetSize, 32, false},
+	Producers:        {"producers", "topic", protocol.ThrottlingQuotaExceeded, 32, true},
+	TransactionalIDs: {"transactional ids", "ids like", protocol.CoordinatorNotAvailable, 32, false},
 	// The clients of a node that has stored more than its memory must still get in.
-	Connections: {"connections", "address", protocol.PolicyViolation, 8},
+	Connections: {"connections", "address", protocol.PolicyViolation, 8, false},
 	// As in Kafka, a consumer that gets no session is served without one.
-	FetchSessions: {"fetch sessions", "address", protocol.None, 32},
+	FetchSessions:    {"fetch sessions", "address", protocol.None, 32, false},
+	ShareStates:      {"share states", "topic", protocol.GroupMaxSizeReached, 32, true},
+	ShareSessions:    {"share sessions", "groups like", protocol.ShareSessionLimitReached, 32, false},
+	Metadata:         {"metadata entries", "kind", protocol.PolicyViolation, 32, true},
+	Schemas:          {"schemas", "topic", protocol.PolicyViolation, 32, true},
+	TelemetryClients: {"telemetry clients", "address", protocol.ThrottlingQuotaExceeded, 32, false},
 }
 
 // String returns the name of the resource, in the plural.

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -25,6 +26,7 @@ type Options struct {
 	Configs func(group string) kafkaconfig.Share
 	DLQ     deadletter.Options // options of the dead-letter queue writer
 	Metrics *sharepartition.Metrics
+	Account *capacity.Account
 	Log     zerolog.Logger
 }
 
@@ -37,6 +39,7 @@ type Actor struct {
 	restarts   kit.Restarts // restart backoff of the DLQ writer
 	respawn    kit.Reminder
 	failures   map[sharepartition.Key]*failure
+	ledger     *capacity.Ledger // counts the values of keys
 }
 
 // failure is the restart backoff of a share-partition that has failed recently.
@@ -73,7 +76,13 @@ func Spec(options Options) kit.Spec {
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
-	case kit.Started, respawnDLQWriter:
+	case kit.Started:
+		a.ledger = a.options.Account.Open()
+		c.OnReplace(a.ledger.Close)
+		a.spawnDLQWriter(c)
+	case kit.Stopping:
+		a.ledger.Close()
+	case respawnDLQWriter:
 		a.spawnDLQWriter(c)
 	case sharepartition.Acquire:
 		a.onAcquire(c, m)
@@ -119,8 +128,8 @@ func (a *Actor) onAcknowledge(c *kit.Context, m sharepartition.Acknowledge) {
 }
 
 // findOrSpawn returns the actor of a share-partition, spawning it on first use. It returns the zero Address
-// if there is no such actor and this node does not lead the partition, or during the backoff after a
-// failure.
+// if there is no such actor and this node does not lead the partition, during the backoff after a
+// failure, or if the node has no room for the actor.
 func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address {
 	if known := a.partitions[key]; !known.IsZero() {
 		return known
@@ -132,6 +141,11 @@ func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address 
 	if last := a.failures[key]; last != nil && c.Now().Sub(last.at).Abs() < last.backoff {
 		return kit.Address{}
 	}
+	user, footprint := capacity.UserOf(key.Group), footprintOf(key)
+	if a.options.Account.AdmitGrowth(capacity.ShareSessions, user, footprint.Bytes) != nil {
+		return kit.Address{}
+	}
+	a.ledger.Add(capacity.ShareSessions, user, footprint)
 	a.spawned++ // A unique name lets the actor start while its predecessor is still stopping.
 	shown := url.PathEscape(key.Group[:min(len(key.Group), maxNameBytes)])
 	name := "share-" + shown + "-" + replica.Name() + "." + strconv.FormatUint(a.spawned, 10)
@@ -142,6 +156,12 @@ func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address 
 	}))
 	a.keys[name] = key
 	return a.partitions[key]
+}
+
+// footprintOf returns what the actor of a share-partition counts in the capacity account. It outlives the
+// session that has caused it.
+func footprintOf(key sharepartition.Key) capacity.Amount {
+	return capacity.Amount{Bytes: int64(capacity.SharePartitionBytes + len(key.Group))}
 }
 
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
@@ -173,6 +193,7 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	}
 	if key, known := a.keys[name]; known {
 		delete(a.keys, name)
+		a.ledger.Add(capacity.ShareSessions, capacity.UserOf(key.Group), footprintOf(key).Negated())
 		if a.partitions[key].Equal(m.Who) {
 			delete(a.partitions, key)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/actors/request/share"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -148,7 +149,8 @@ func (a *Actor) noteSoftware(body kmsg.Request, response kmsg.Response) {
 	a.order.oldHandshake = asked.Version == 0
 	answer, ok := response.(*kmsg.ApiVersionsResponse)
 	if ok && asked.Version >= 3 && answer.ErrorCode == int16(protocol.None) {
-		a.client.Software, a.client.SoftwareVersion = asked.ClientSoftwareName, asked.ClientSoftwareVersion
+		a.client.Software = evidence.Clip(asked.ClientSoftwareName)
+		a.client.SoftwareVersion = evidence.Clip(asked.ClientSoftwareVersion)
 		a.publishClient()
 	}
 }

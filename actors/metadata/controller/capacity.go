@@ -5,6 +5,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 // isExemptFromCapacity reports whether a topic is restored from a backup, or belongs to the cluster itself.
@@ -47,4 +48,41 @@ func (p *Planner) checkCapacity(tail, next *image.Image) error {
 		}
 	}
 	return nil
+}
+
+// usualConfigBytes is the size up to which the configs of a topic are never refused. Operators shorten the
+// retention of a full node with them, and mirrors keep their state there.
+const usualConfigBytes = 4 << 10
+
+// admitMetadata refuses a client's request that adds more metadata than the node has room for.
+func (p *Planner) admitMetadata(tail, next *image.Image, request any) error {
+	switch r := request.(type) {
+	case CreateACLs, AlterMembers, AlterCredential, AlterQuota, CreateToken:
+	case CreateTopic:
+		if isExemptFromCapacity(r) || configBytes(next.Topic(r.Name).Configs) <= usualConfigBytes {
+			return nil
+		}
+	case AlterConfig:
+		if r.Topic != "" && configBytes(next.Topic(r.Topic).Configs) <= usualConfigBytes {
+			return nil
+		}
+	default:
+		return nil
+	}
+	before := tail.Footprint()
+	for kind, after := range next.Footprint() {
+		if growth := after.Bytes - before[kind].Bytes; growth > 0 {
+			if refusal := p.cluster.Account.Admit(capacity.Metadata, kind, growth); refusal != nil {
+				return refusal
+			}
+		}
+	}
+	return nil
+}
+
+func configBytes(configs image.Configs) (bytes int) {
+	for name, value := range configs {
+		bytes += len(name) + len(value)
+	}
+	return bytes
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -35,6 +36,8 @@ type Cluster struct {
 
 	// AdmitReplicas returns an error if a broker cannot go from held to wanted replicas.
 	AdmitReplicas func(broker int32, held, wanted int) error
+	// Account admits the metadata that clients add. It is that of the controller's node.
+	Account *capacity.Account
 	// IsOn reports whether the settings of the cluster turn a feature on. If it is nil, none is.
 	IsOn func(systemtopics.Feature) bool
 }
@@ -81,6 +84,17 @@ type Plan struct {
 // Plan validates a request against tail, the image that includes all proposed commands. It panics if
 // request is not one of this package's request types.
 func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
+	plan, err := p.plan(tail, request)
+	if err == nil && plan.Command != nil {
+		err = p.admitMetadata(tail, plan.Next, request)
+	}
+	if err != nil {
+		return Plan{}, err
+	}
+	return plan, nil
+}
+
+func (p *Planner) plan(tail *image.Image, request any) (Plan, error) {
 	switch r := request.(type) {
 	case CreateTopic:
 		command, err := p.createTopic(tail, r)

@@ -121,12 +121,18 @@ func (i *Image) alterConfig(c *metadatapb.AlterConfig) (Event, error) {
 }
 
 func (i *Image) alterGroupConfig(c *metadatapb.AlterConfig) (Event, error) {
-	if configs := altered(i.GroupConfigs(c.GetGroup()), c); configs != nil {
-		i.groupConfigs = i.groupConfigs.Set(c.GetGroup(), configs)
-	} else {
-		i.groupConfigs = i.groupConfigs.Delete(c.GetGroup())
-	}
+	i.putGroupConfigs(c.GetGroup(), altered(i.GroupConfigs(c.GetGroup()), c))
 	return GroupConfigured{Group: c.GetGroup()}, nil
+}
+
+// putGroupConfigs replaces the configs of a group. nil removes them.
+func (i *Image) putGroupConfigs(group string, configs Configs) {
+	recharge(&i.configFootprints.groups, i.GroupConfigs(group).footprint(group), configs.footprint(group))
+	if configs != nil {
+		i.groupConfigs = i.groupConfigs.Set(group, configs)
+	} else {
+		i.groupConfigs = i.groupConfigs.Delete(group)
+	}
 }
 
 func (i *Image) alterBrokerConfig(c *metadatapb.AlterConfig) (Event, error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 func (i *Image) createTopic(c *metadatapb.CreateTopic) (Event, error) {
@@ -51,6 +52,7 @@ func (i *Image) deleteTopic(c *metadatapb.DeleteTopic) (Event, error) {
 		i.deletedTerm = max(i.deletedTerm, topic.FirstTerm())
 	}
 	i.recount(topic, nil)
+	recharge(&i.configFootprints.topics, topic.Configs.footprint(""), capacity.Amount{})
 	i.topics = i.topics.Delete(topic.Name)
 	i.ids = i.ids.Delete(topic.ID)
 	if key, can := unified(topic.Name); can {
@@ -96,7 +98,12 @@ func (i *Image) alterTopicConfig(c *metadatapb.AlterConfig) (Event, error) {
 
 // putTopic stores a new version of a topic and counts its partitions.
 func (i *Image) putTopic(topic *Topic) {
-	i.recount(i.Topic(topic.Name), topic)
+	before, configs := i.Topic(topic.Name), Configs(nil)
+	if before != nil {
+		configs = before.Configs
+	}
+	i.recount(before, topic)
+	recharge(&i.configFootprints.topics, configs.footprint(""), topic.Configs.footprint(""))
 	i.topics = i.topics.Set(topic.Name, topic)
 	i.ids = i.ids.Set(topic.ID, topic)
 }

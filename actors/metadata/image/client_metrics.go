@@ -16,12 +16,20 @@ func (i *Image) ClientMetrics() ClientMetrics { return i.clientMetrics }
 func (i *Image) alterClientMetrics(c *metadatapb.AlterConfig) (Event, error) {
 	name := c.GetClientMetrics()
 	current, _ := i.clientMetrics.Get(name)
-	if configs := altered(current, c); configs != nil {
+	i.putClientMetrics(name, altered(current, c))
+	return ClientMetricsConfigured{Name: name}, nil
+}
+
+// putClientMetrics replaces the configs of a subscription. nil removes it.
+func (i *Image) putClientMetrics(name string, configs Configs) {
+	current, _ := i.clientMetrics.Get(name)
+	before, after := subscriptionFootprint(name, current), subscriptionFootprint(name, configs)
+	recharge(&i.configFootprints.clientMetrics, before, after)
+	if configs != nil {
 		i.clientMetrics = i.clientMetrics.Set(name, configs)
 	} else {
 		i.clientMetrics = i.clientMetrics.Delete(name)
 	}
-	return ClientMetricsConfigured{Name: name}, nil
 }
 
 func (i *Image) clientMetricsTo() []*metadatapb.ClientMetrics {
@@ -35,8 +43,6 @@ func (i *Image) clientMetricsTo() []*metadatapb.ClientMetrics {
 
 func (i *Image) restoreClientMetrics(stored []*metadatapb.ClientMetrics) {
 	for _, one := range stored {
-		if configs := configsFrom(one.GetConfigs()); configs != nil {
-			i.clientMetrics = i.clientMetrics.Set(one.GetName(), configs)
-		}
+		i.putClientMetrics(one.GetName(), configsFrom(one.GetConfigs()))
 	}
 }

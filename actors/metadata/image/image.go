@@ -20,31 +20,32 @@ const MetadataGroup wal.GroupID = 1
 
 // Image is the state of the cluster. It never changes; any goroutine may read it.
 type Image struct {
-	clusterID      string
-	version        uint64
-	topics         persistent.SortedMap[string, *Topic]
-	ids            persistent.Map[TopicID, *Topic]
-	collisions     persistent.Map[string, string] // unified name → name
-	partitions     int
-	assigned       map[int32]Assigned
-	brokers        map[int32]*Broker
-	expected       map[int32]ExpectedBroker
-	retired        map[int32]uint32 // the last incarnations of brokers that were unregistered
-	initialVoters  []int32          // ascending; never changed in place
-	defaults       Configs
-	brokerConfigs  map[int32]Configs
-	groupConfigs   *immutable.SortedMap[string, Configs]
-	clientMetrics  ClientMetrics
-	features       map[string]int32
-	acls           acl.Set
-	users          users.Set
-	secret         []byte // see Secret
-	quotas         *quotas.Set
-	tokens         users.Tokens
-	nextGroup      wal.GroupID
-	nextProducerID int64
-	deletedTerm    uint64   // the highest FirstTerm of the copies that were deleted
-	groupSkips     []uint64 // see lost_commands.go
+	clusterID        string
+	version          uint64
+	topics           persistent.SortedMap[string, *Topic]
+	ids              persistent.Map[TopicID, *Topic]
+	collisions       persistent.Map[string, string] // unified name → name
+	partitions       int
+	assigned         map[int32]Assigned
+	brokers          map[int32]*Broker
+	expected         map[int32]ExpectedBroker
+	retired          map[int32]uint32 // the last incarnations of brokers that were unregistered
+	initialVoters    []int32          // ascending; never changed in place
+	defaults         Configs
+	brokerConfigs    map[int32]Configs
+	groupConfigs     *immutable.SortedMap[string, Configs]
+	clientMetrics    ClientMetrics
+	configFootprints configFootprints
+	features         map[string]int32
+	acls             acl.Set
+	users            users.Set
+	secret           []byte // see Secret
+	quotas           *quotas.Set
+	tokens           users.Tokens
+	nextGroup        wal.GroupID
+	nextProducerID   int64
+	deletedTerm      uint64   // the highest FirstTerm of the copies that were deleted
+	groupSkips       []uint64 // see lost_commands.go
 
 	format           int32 // see Format
 	automaticMoves   AutomaticMoves

@@ -83,9 +83,7 @@ func FromSnapshot(s *metadatapb.Snapshot) (*Image, error) {
 		return nil, corrupt("next group %d, next producer id %d", i.nextGroup, i.nextProducerID)
 	}
 	for _, configs := range s.GetGroupConfigs() {
-		if restored := configsFrom(configs.GetConfigs()); restored != nil {
-			i.groupConfigs = i.groupConfigs.Set(configs.GetGroup(), restored)
-		}
+		i.putGroupConfigs(configs.GetGroup(), configsFrom(configs.GetConfigs()))
 	}
 	i.restoreClientMetrics(s.GetClientMetrics())
 	for _, one := range ACLs(s.GetAcls()) {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -52,6 +53,16 @@ func (t *Table) Progress(name string) (Progress, bool) {
 		return Progress{}, false
 	}
 	return Progress{Start: g.Start, Complete: g.Complete()}, true
+}
+
+// Bytes returns the memory of the state of a group, or 0 if it has none.
+func (t *Table) Bytes(name string) int64 {
+	const batchBytes = 24
+	g := t.groups[name]
+	if g == nil {
+		return 0
+	}
+	return int64(capacity.ShareStateBytes + len(name) + cap(g.Batches)*batchBytes)
 }
 
 // Groups returns the names of the groups, in no particular order.

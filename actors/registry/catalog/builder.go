@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/schema"
 )
 
@@ -49,6 +50,7 @@ func (b *Builder) Snapshot() *Catalog {
 			spellings: c.spellings.clone(), orphans: c.orphans.clone(),
 			associations: c.associations.clone(), highestID: c.highestID, idFloor: c.idFloor,
 			counts: Counts{len(b.latest), c.live.Len(), c.counts.Schemas}, cache: c.cache,
+			versionBytes: c.versionBytes,
 		}
 	}
 	return b.snapshot
@@ -61,6 +63,13 @@ func (b *Builder) HighestID() schema.ID { return b.state.highestID }
 func (b *Builder) SetIDFloor(floor schema.ID) {
 	if floor != b.state.idFloor {
 		b.state.idFloor, b.snapshot = floor, nil
+	}
+}
+
+// SetCacheBytes lowers the memory of the parsed schemas that the snapshots keep. 0 lowers nothing.
+func (b *Builder) SetCacheBytes(bytes int64) {
+	if bytes > 0 {
+		b.state.cache.maxTextBytes = int(min(bytes/parsedFactor, maxCachedTextBytes))
 	}
 }
 
@@ -224,6 +233,7 @@ func (b *Builder) remove(v *Version) {
 
 // link adds a version to the collections that hold every version.
 func (b *Builder) link(v *Version) {
+	b.charge(v, 1)
 	c := &b.state
 	if v.Deleted {
 		c.deleted.ReplaceOrInsert(v)
@@ -240,6 +250,7 @@ func (b *Builder) link(v *Version) {
 }
 
 func (b *Builder) unlink(v *Version) {
+	b.charge(v, -1)
 	c := &b.state
 	if v.Deleted {
 		c.deleted.Delete(v)
@@ -253,6 +264,16 @@ func (b *Builder) unlink(v *Version) {
 	for _, r := range v.References {
 		c.referrers.Delete(indexEntry{versionHash(Qualify(v.context(), r.Subject), r.Version), v})
 	}
+}
+
+// charge adds the memory of a version to the catalog, or removes it if change is -1.
+func (b *Builder) charge(v *Version, change int32) {
+	const versionBytes, referenceBytes = 300, 32
+	bytes := int64(versionBytes + len(v.Subject) + len(v.References)*referenceBytes)
+	if v.contract != nil || len(v.References) > 0 {
+		bytes += capacity.SizeOf(v.contract, v.References)
+	}
+	b.state.versionBytes += int64(change)*bytes + v.text.use(change)
 }
 
 func (b *Builder) raiseMaxID(context string, id schema.ID) {

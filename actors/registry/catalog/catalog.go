@@ -31,8 +31,9 @@ type Catalog struct {
 	spellings    table[struct{}]    // see spellingRow
 	orphans      table[struct{}]    // deleted keys for which a value would survive compaction
 
-	counts Counts
-	cache  *parseCache // shared by all snapshots of a Builder
+	counts       Counts
+	versionBytes int64       // see Builder.charge
+	cache        *parseCache // shared by all snapshots of a Builder
 }
 
 // Counts are the sizes of a catalog.
@@ -44,6 +45,12 @@ type Counts struct {
 
 // Counts returns the sizes of the catalog.
 func (c *Catalog) Counts() Counts { return c.counts }
+
+// Bytes returns the memory of the catalog, without its cache of parsed schemas.
+func (c *Catalog) Bytes() int64 {
+	return c.versionBytes + c.configs.size() + c.modes.size() + c.contexts.size() + c.maxIDs.size() +
+		c.associations.size() + c.reservations.size() + c.unwritten.size() + c.spellings.size() + c.orphans.size()
+}
 
 // HasID reports whether a live version of the subject has the ID. It does not allocate.
 func (c *Catalog) HasID(subject string, id schema.ID) bool {

@@ -3,10 +3,12 @@ package catalog
 import (
 	"iter"
 	"math"
+	"reflect"
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/google/btree"
 
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/schema"
 )
 
@@ -20,6 +22,7 @@ const treeDegree = 16
 // table is an ordered map from strings.
 type table[V any] interface {
 	Len() int
+	size() int64 // in bytes
 	clone() table[V]
 	get(key string) (V, bool)
 	set(key string, value V)
@@ -28,7 +31,10 @@ type table[V any] interface {
 	descending() iter.Seq[string]
 }
 
-type treeTable[V any] struct{ *btree.BTreeG[row[V]] }
+type treeTable[V any] struct {
+	*btree.BTreeG[row[V]]
+	bytes int64
+}
 
 type row[V any] struct {
 	key   string
@@ -36,25 +42,43 @@ type row[V any] struct {
 }
 
 func newTable[V any]() table[V] {
-	return treeTable[V]{btree.NewG(treeDegree, func(a, b row[V]) bool { return a.key < b.key })}
+	return &treeTable[V]{BTreeG: btree.NewG(treeDegree, func(a, b row[V]) bool { return a.key < b.key })}
 }
 
-func (t treeTable[V]) clone() table[V]         { return treeTable[V]{t.Clone()} }
-func (t treeTable[V]) set(key string, value V) { t.ReplaceOrInsert(row[V]{key, value}) }
-func (t treeTable[V]) remove(key string)       { t.Delete(row[V]{key: key}) }
+func (t *treeTable[V]) size() int64     { return t.bytes }
+func (t *treeTable[V]) clone() table[V] { return &treeTable[V]{t.Clone(), t.bytes} }
 
-func (t treeTable[V]) get(key string) (V, bool) {
+func (t *treeTable[V]) set(key string, value V) {
+	added := row[V]{key, value}
+	if old, found := t.ReplaceOrInsert(added); found {
+		t.bytes -= old.size()
+	}
+	t.bytes += added.size()
+}
+
+func (t *treeTable[V]) remove(key string) {
+	if old, found := t.Delete(row[V]{key: key}); found {
+		t.bytes -= old.size()
+	}
+}
+
+// size returns the bytes of a row in a B-tree whose nodes are half full.
+func (r row[V]) size() int64 {
+	return int64(2*int(reflect.TypeFor[row[V]]().Size())+len(r.key)) + capacity.SizeOf(r.value)
+}
+
+func (t *treeTable[V]) get(key string) (V, bool) {
 	r, found := t.Get(row[V]{key: key})
 	return r.value, found
 }
 
-func (t treeTable[V]) from(key string) iter.Seq2[string, V] {
+func (t *treeTable[V]) from(key string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		t.AscendGreaterOrEqual(row[V]{key: key}, func(r row[V]) bool { return yield(r.key, r.value) })
 	}
 }
 
-func (t treeTable[V]) descending() iter.Seq[string] {
+func (t *treeTable[V]) descending() iter.Seq[string] {
 	return func(yield func(string) bool) { t.Descend(func(r row[V]) bool { return yield(r.key) }) }
 }
 

@@ -18,6 +18,25 @@ const (
 	maxCachedTextBytes = 8 << 20 // including dependencies; a single larger schema is still cached
 )
 
+// A parsed schema takes about parsedFactor times the bytes of its text, and up to parsingFactor times while
+// it is parsed, normalized and compared.
+const parsedFactor, parsingFactor = 32, 128
+
+// ParsingBytes estimates the memory that it takes to parse a text of a subject with its references, and to
+// compare it with the latest version.
+func (c *Catalog) ParsingBytes(subject, text string, references []Reference) int64 {
+	r := resolver{catalog: c, limit: schema.MaxLimits.References}
+	_, _ = r.resolve(ContextOf(subject), references, All) // The parser reports a missing reference.
+	bytes := len(text)
+	if latest := c.find(subject, Latest, Live); latest != nil {
+		bytes = max(bytes, len(latest.Text()))
+	}
+	for _, dependency := range r.dependencies {
+		bytes += len(dependency.Text)
+	}
+	return int64(bytes) * parsingFactor
+}
+
 // Parsed returns the schema with the ID, also if its versions are soft-deleted. It parses on first use.
 func (c *Catalog) Parsed(context string, id schema.ID) (schema.Schema, error) {
 	v := first(c.Usages(context, id))
@@ -110,9 +129,9 @@ func sortedReferences(references []Reference) []Reference {
 }
 
 type parseCache struct {
-	mu        sync.Mutex
-	entries   simplelru.LRUCache[*Definition, cacheEntry]
-	textBytes int
+	mu                      sync.Mutex
+	entries                 simplelru.LRUCache[*Definition, cacheEntry]
+	textBytes, maxTextBytes int
 }
 
 type cacheEntry struct {
@@ -121,7 +140,7 @@ type cacheEntry struct {
 }
 
 func newParseCache() *parseCache {
-	c := &parseCache{}
+	c := &parseCache{maxTextBytes: maxCachedTextBytes}
 	entries, err := simplelru.NewLRU(maxCachedSchemas, func(_ *Definition, evicted cacheEntry) {
 		c.textBytes -= evicted.textBytes
 	})
@@ -152,7 +171,7 @@ func (c *parseCache) add(d *Definition, source schema.Source) cacheEntry {
 	}
 	c.textBytes += entry.textBytes
 	c.entries.Add(d, entry)
-	for c.textBytes > maxCachedTextBytes && c.entries.Len() > 1 {
+	for c.textBytes > c.maxTextBytes && c.entries.Len() > 1 {
 		c.entries.RemoveOldest()
 	}
 	return entry

@@ -19,6 +19,7 @@ type storedText struct {
 	literal    string      // It replaces all of the base except for the head and the tail.
 	head, tail int32       // lengths in bytes
 	deltas     int32       // in the chain that ends here
+	users      int32       // versions and deltas of the newest catalog; only the Builder touches it
 }
 
 func (t *storedText) String() string {
@@ -42,6 +43,19 @@ func (t *storedText) rebuild(buffer []byte) []byte {
 	return buffer
 }
 
+// use adds a change of 1 or -1 to the users of the text. It returns by how many bytes that changes the memory
+// of the texts that are in use.
+func (t *storedText) use(change int32) (bytes int64) {
+	for ; t != nil; t = t.base {
+		wasUsed := t.users > 0
+		if t.users += change; wasUsed == (t.users > 0) {
+			break
+		}
+		bytes += int64(change) * int64(len(t.literal))
+	}
+	return bytes
+}
+
 // textEncoder makes stored texts, and reuses its buffer.
 type textEncoder struct{ buffer []byte }
 
@@ -56,7 +70,7 @@ func (e *textEncoder) encode(text []byte, base *storedText) storedText {
 	if 2*(head+tail) < max(len(text), len(e.buffer)) {
 		return storedText{literal: string(text)}
 	}
-	return storedText{base, string(text[head : len(text)-tail]), int32(head), int32(tail), base.deltas + 1}
+	return storedText{base, string(text[head : len(text)-tail]), int32(head), int32(tail), base.deltas + 1, 0}
 }
 
 func commonPrefix(a, b []byte) (length int) {

@@ -131,7 +131,7 @@ func (q *request) readBody() ([]byte, error) {
 	var body bytes.Buffer
 	length, err := body.ReadFrom(io.LimitReader(q.http.Body, smallBodyBytes+1))
 	if err == nil && length > smallBodyBytes {
-		if err := q.acquire(q.largeBodies); err != nil {
+		if err := q.acquire(q.largeBodies, 1); err != nil {
 			return nil, err
 		}
 		q.holdsLargeBody = true

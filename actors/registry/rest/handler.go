@@ -18,7 +18,7 @@ import (
 const (
 	// waitTimeout bounds each wait of a request: for the store, for memory and for a parser.
 	waitTimeout = 30 * time.Second
-	// maxConcurrentParsers bounds the CPU and memory that schemas take from the broker. Other requests wait.
+	// maxConcurrentParsers bounds the CPU time that schemas take from the broker. Other requests wait.
 	maxConcurrentParsers = 4
 )
 
@@ -26,6 +26,7 @@ type handler struct {
 	Options
 	parsers     *semaphore.Weighted
 	largeBodies *semaphore.Weighted
+	parserBytes *semaphore.Weighted
 }
 
 // Handler returns the REST API of a store.
@@ -34,7 +35,10 @@ func Handler(o Options) http.Handler {
 	if o.Compatibility == nil {
 		o.Compatibility = func() schema.Level { return schema.Backward }
 	}
-	return &handler{o, semaphore.NewWeighted(maxConcurrentParsers), semaphore.NewWeighted(maxLargeBodies)}
+	return &handler{
+		Options: o, parsers: semaphore.NewWeighted(maxConcurrentParsers),
+		largeBodies: semaphore.NewWeighted(maxLargeBodies), parserBytes: semaphore.NewWeighted(o.ParserBytes),
+	}
 }
 
 // rawText is a response that is sent as it is, not as a JSON string.

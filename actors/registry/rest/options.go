@@ -54,6 +54,12 @@ type Options struct {
 	Authenticate func(http.ResponseWriter, *http.Request) (Caller, bool)
 	// Limits apply to new schemas. The zero value means schema.DefaultLimits.
 	Limits schema.Limits
+	// ParserBytes bounds the memory of the schemas that requests are parsing; a larger schema is parsed alone.
+	// Zero means no bound.
+	ParserBytes int64
+	// Admit may refuse the records of a change that is no deletion. isNew says that they add a schema. If it is
+	// nil, all are admitted.
+	Admit func(records []catalog.Record, isNew bool) error
 	// Compatibility returns the level that applies where none is configured. Nil means schema.Backward.
 	Compatibility func() schema.Level
 	// ClusterID returns the ID of the Kafka cluster.

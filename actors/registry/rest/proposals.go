@@ -24,6 +24,9 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 	if err == nil {
 		err = body.tagEdits.check(c, q.subject)
 	}
+	if err == nil {
+		err = q.reserve(c.ParsingBytes(q.subject, body.Schema, body.References))
+	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -34,6 +34,7 @@ type request struct {
 	offset, limit int // a negative limit means none
 
 	holdsLargeBody bool
+	heldBytes      int64 // of handler.parserBytes
 }
 
 var actionNames = [...]string{"Describe", "Read", "Write", "Delete", "DescribeConfigs", "AlterConfigs"}
@@ -43,6 +44,7 @@ func (q *request) serve() (any, error) {
 		if q.holdsLargeBody {
 			q.largeBodies.Release(1)
 		}
+		q.parserBytes.Release(q.heldBytes)
 	}()
 	r, err := q.findRoute()
 	if err != nil {
@@ -154,24 +156,44 @@ func (q *request) syncSubject() (*catalog.Catalog, error) {
 func (q *request) update(action string, change func(*catalog.Catalog) ([]catalog.Record, error)) error {
 	ctx, cancel := context.WithTimeout(q.http.Context(), waitTimeout)
 	defer cancel()
-	err := q.Store.Update(ctx, change)
+	err := q.Store.Update(ctx, func(c *catalog.Catalog) ([]catalog.Record, error) {
+		records, err := change(c)
+		if err == nil && len(records) > 0 && q.Admit != nil && q.http.Method != http.MethodDelete {
+			err = q.Admit(records, q.action == Write)
+		}
+		return records, err
+	})
 	q.caller.Changed(action, q.subject, err)
+	return err
+}
+
+// reserve waits until the request may take so much memory for parsing. The request holds that memory until it
+// ends, because its proposal keeps the parsed schema. It reserves only once, so that it never waits for more
+// while it holds some.
+func (q *request) reserve(bytes int64) error {
+	if bytes = min(bytes, q.ParserBytes); q.heldBytes > 0 || bytes == 0 {
+		return nil
+	}
+	err := q.acquire(q.parserBytes, bytes)
+	if err == nil {
+		q.heldBytes = bytes
+	}
 	return err
 }
 
 // withParser runs work, which parses schemas and does not wait, within the bound on concurrent parsers.
 func (q *request) withParser(work func() error) error {
-	if err := q.acquire(q.parsers); err != nil {
+	if err := q.acquire(q.parsers, 1); err != nil {
 		return err
 	}
 	defer q.parsers.Release(1)
 	return work()
 }
 
-func (q *request) acquire(slots *semaphore.Weighted) error {
+func (q *request) acquire(slots *semaphore.Weighted, count int64) error {
 	ctx, cancel := context.WithTimeout(q.http.Context(), waitTimeout)
 	defer cancel()
-	if err := slots.Acquire(ctx, 1); err != nil {
+	if err := slots.Acquire(ctx, count); err != nil {
 		return fmt.Errorf("the registry is busy with other schemas: %w", err)
 	}
 	return nil

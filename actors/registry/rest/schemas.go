@@ -52,6 +52,9 @@ func (q *request) formatted(c *catalog.Catalog, v *catalog.Version) (schemaBody,
 	if !applies {
 		return body, nil
 	}
+	if err := q.reserve(c.ParsingBytes(v.Subject, v.Text(), v.References)); err != nil {
+		return body, err
+	}
 	err := q.withParser(func() error {
 		parsed, err := c.ParsedVersion(v)
 		switch parsed := parsed.(type) {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/watchlist"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -38,13 +39,18 @@ type session struct {
 	mutex     sync.Mutex
 	epoch     int32 // expected in the next incremental fetch
 	byKey     map[key]*entry
-	entryList // the active partitions
+	longNames int // see weight
+	entryList     // the active partitions
 	idle      idleSet
 	changes   atomic.Pointer[watchlist.List] // of the idle partitions; nil while idle.watched is
 	isDropped atomic.Bool                    // from the cache
 
 	cacheState // guarded by Sessions
 }
+
+// weight returns the number of partitions that the session counts as. A name that is too long for a topic
+// counts as further partitions.
+func (s *session) weight() int { return len(s.byKey) + s.longNames }
 
 // cacheState is the state of a session that Sessions guards.
 type cacheState struct {
@@ -156,7 +162,7 @@ func (s *sessions) full(r *kmsg.FetchRequest, wanted bool) scope {
 	for i := range entries {
 		made.put(&entries[i])
 	}
-	if !s.shared.add(made, len(entries), s.now()) {
+	if !s.shared.add(made, made.weight(), s.now()) {
 		return scope{entries: entries}
 	}
 	s.hold(made.id)
@@ -197,7 +203,7 @@ func (s *sessions) incremental(r *kmsg.FetchRequest, id, epoch int32) (scope, pr
 		s.shared.close(id, s)
 		return scope{}, protocol.None
 	}
-	if !s.shared.resize(found, len(found.byKey), now) { // it cannot go on, and the client makes a new one
+	if !s.shared.resize(found, found.weight(), now) { // it cannot go on, and the client makes a new one
 		return scope{}, protocol.FetchSessionIDNotFound
 	}
 	found.epoch = request.NextSessionEpoch(epoch)
@@ -276,12 +282,14 @@ func (s *session) put(e *entry) {
 		return
 	}
 	s.byKey[e.key] = e
+	s.longNames += len(e.topic) / capacity.SessionPartitionBytes
 	s.link(e)
 }
 
 func (s *session) drop(k key) {
 	if known := s.byKey[k]; known != nil {
 		delete(s.byKey, k)
+		s.longNames -= len(k.topic) / capacity.SessionPartitionBytes
 		s.activate(known)
 		s.unlink(known)
 	}

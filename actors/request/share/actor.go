@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -30,7 +31,8 @@ type Actor struct {
 	finishing bool
 	reports   bool // see Request.Reports
 	replies   request.Replies
-	replyTo   kit.Address  // counts the replies of share-partitions
+	replyTo   kit.Address // counts the replies of share-partitions
+	ledger    *capacity.Ledger
 	holdings  holdings.Set // is released only if the actor is replaced
 }
 
@@ -78,7 +80,9 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.replyTo = a.replies.Address(c.Self())
+	a.ledger = a.shared.Account.Open()
 	c.OnReplace(a.holdings.Close)
+	c.OnReplace(a.ledger.Close)
 }
 
 // onInquiry looks for a lost request, reply or timer.
@@ -156,6 +160,11 @@ func (a *Actor) beginFetch(r *kmsg.ShareFetchRequest, empty bool) protocol.Code 
 		return code
 	}
 	w.session.update(r, a.assignToken)
+	if code = a.admitSession(w.session); code != protocol.None {
+		a.closeSession(w.session)
+		w.session, w.delayError = nil, true
+		return code
+	}
 	a.acknowledge(batches, r.IsRenewAck)
 	if w.injected != nil {
 		a.failUnserved()

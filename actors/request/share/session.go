@@ -11,12 +11,15 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/activity"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
 
 // Sessions counts the share sessions of all connections. The zero value is ready; any goroutine may use it.
 type Sessions struct {
+	Account *capacity.Account // It must be set before Sessions is shared, if at all.
+
 	open atomic.Int64
 	last atomic.Uint32
 }
@@ -56,6 +59,7 @@ type session struct {
 	parts         []*sessionPartition                      // the partitions that the session fetches
 	byKey         map[sharepartition.Key]*sessionPartition // parts, and the partitions that were forgotten
 	turn          int                                      // the index in parts to acquire from first
+	footprint     capacity.Amount                          // as the ledger of the actor has it
 	unreported    bool                                     // parts has changed since the last SessionChanged.
 }
 
@@ -110,6 +114,32 @@ func (s *session) update(r *kmsg.ShareFetchRequest, assignToken func(*sessionPar
 	}
 }
 
+// partitionBytes is the memory of a sessionPartition with its entries in maps.
+const partitionBytes = 450
+
+// admitSession charges a session that is new or has got more partitions, or returns the code of the refusal.
+// Each new partition may also need the actor of its share-partition.
+func (a *Actor) admitSession(s *session) protocol.Code {
+	footprint := capacity.Of(1, len(s.group)+(1+len(s.byKey))*partitionBytes)
+	growth := footprint.Bytes - s.footprint.Bytes
+	if growth == 0 {
+		return protocol.None
+	}
+	growth += growth / partitionBytes * capacity.SharePartitionBytes
+	refusal := a.shared.Account.AdmitGrowth(capacity.ShareSessions, capacity.UserOf(s.group), growth)
+	if refusal != nil {
+		return refusal.Code
+	}
+	a.charge(s, footprint)
+	return protocol.None
+}
+
+// charge replaces the footprint of a session.
+func (a *Actor) charge(s *session, footprint capacity.Amount) {
+	a.ledger.Add(capacity.ShareSessions, capacity.UserOf(s.group), footprint.Plus(s.footprint.Negated()))
+	s.footprint = footprint
+}
+
 // find returns the session of a member, nil if there is none.
 func (a *Actor) find(group, member string) *session {
 	for _, one := range a.sessions {
@@ -157,6 +187,7 @@ func (a *Actor) closeSession(s *session) {
 	for i, one := range a.sessions {
 		if one == s {
 			a.sessions = append(a.sessions[:i], a.sessions[i+1:]...)
+			a.charge(s, capacity.Amount{})
 			s.holding.Release()
 			s.closeReader.Release()
 			break

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -20,6 +21,7 @@ type Options struct {
 	Image     func() *image.Image
 	Metrics   *Metrics
 	Collector Collector
+	Account   *capacity.Account
 	Log       zerolog.Logger
 }
 
@@ -46,8 +48,7 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		a.instances, a.sums, a.outbox = newInstances(), newSums(a.options.Metrics, c.Now()), newOutbox(&a.options)
-		c.OnReplace(a.outbox.closeConnections)
+		a.onStarted(c)
 	case Subscribe:
 		a.onSubscribe(c, m)
 	case Push:
@@ -63,13 +64,23 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
+func (a *Actor) onStarted(c *kit.Context) {
+	a.instances = newInstances(a.options.Account)
+	a.sums, a.outbox = newSums(a.options.Metrics, c.Now()), newOutbox(&a.options)
+	c.OnReplace(a.outbox.closeConnections)
+	c.OnReplace(a.instances.ledger.Close)
+}
+
 func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 	if m.Instance == (InstanceID{}) {
 		binary.BigEndian.PutUint64(m.Instance[:8], kit.Random.Uint64())
 		binary.BigEndian.PutUint64(m.Instance[8:], kit.Random.Uint64())
 	}
 	one := a.find(c, m.Instance, &m.Client)
-	answer := Subscribed{Token: m.Token, Code: one.ask(c.Now())}
+	answer := Subscribed{Token: m.Token, Code: protocol.ThrottlingQuotaExceeded}
+	if one != nil {
+		answer.Code = one.ask(c.Now())
+	}
 	if answer.Code == protocol.None {
 		answer.Instance, answer.Subscription = m.Instance, one.subscription
 	}
@@ -79,7 +90,9 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 func (a *Actor) onPush(c *kit.Context, m Push) {
 	code := protocol.InvalidRequest
 	if !m.Instance.reserved() {
-		if code = a.find(c, m.Instance, &m.Client).push(&m, c.Now()); code == protocol.None && len(m.Metrics) > 0 {
+		if one := a.find(c, m.Instance, &m.Client); one == nil {
+			code = protocol.ThrottlingQuotaExceeded
+		} else if code = one.push(&m, c.Now()); code == protocol.None && len(m.Metrics) > 0 {
 			code = a.take(c, &m)
 		}
 	}
@@ -127,5 +140,6 @@ func (a *Actor) onSweep(c *kit.Context) {
 func (a *Actor) onStopping() {
 	if a.outbox != nil {
 		a.outbox.close()
+		a.instances.ledger.Close()
 	}
 }

@@ -39,6 +39,7 @@
 //
 //	what                            bound          what happens there
 //	client instances                maxInstances   the least recently seen is evicted
+//	memory of the instances         node capacity  THROTTLING_QUOTA_EXCEEDED
 //	compressed bytes of a report    MaxPushBytes   TELEMETRY_TOO_LARGE
 //	decompressed bytes              maxPlainBytes  INVALID_RECORD
 //	protobuf fields of a report     maxFields      INVALID_RECORD

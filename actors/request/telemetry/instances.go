@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -37,6 +38,7 @@ type instance struct {
 	lastSeen     time.Time
 	refused      protocol.Code // the error code of the last PushTelemetry
 	closing      bool
+	footprint    capacity.Amount // as the ledger has it
 }
 
 // expired reports whether the client has been idle for long enough to be evicted.
@@ -93,25 +95,40 @@ func (i *instance) check(m *Push, now time.Time) protocol.Code {
 
 // instances is an LRU cache of client instances.
 type instances struct {
-	byID *simplelru.LRU[InstanceID, *instance]
+	byID    *simplelru.LRU[InstanceID, *instance]
+	account *capacity.Account
+	ledger  *capacity.Ledger
 }
 
-func newInstances() *instances {
-	byID, _ := simplelru.NewLRU[InstanceID, *instance](maxInstances, nil) // The size is positive.
-	return &instances{byID}
+func newInstances(account *capacity.Account) *instances {
+	s := &instances{account: account, ledger: account.Open()}
+	s.byID, _ = simplelru.NewLRU(maxInstances, func(_ InstanceID, one *instance) { // The size is positive.
+		s.ledger.Add(capacity.TelemetryClients, one.client.Host, one.footprint.Negated())
+	})
+	return s
 }
 
 // find returns a client instance with its current subscription, and creates the instance if it is unknown.
+// It returns nil if the node has no room for that.
 func (s *instances) find(id InstanceID, client *Client, all *subscriptions, now time.Time) *instance {
 	one, known := s.byID.Get(id)
-	if !known || one.expired(now) {
-		one = &instance{id: id, client: *client}
-		s.byID.Add(id, one)
+	if known && !one.expired(now) {
+		if one.since == all.from {
+			one.lastSeen = now
+			return one
+		}
+		client = &one.client
 	}
-	if one.since != all.from {
-		*one = instance{id: id, client: one.client, since: all.from, subscription: all.of(id, &one.client)}
+	s.byID.Remove(id)
+	one = &instance{id: id, client: *client, subscription: all.of(id, client), lastSeen: now}
+	const cacheEntryBytes = 150
+	one.footprint = capacity.Amount{Count: 1, Bytes: cacheEntryBytes + capacity.SizeOf(one)}
+	if s.account.Admit(capacity.TelemetryClients, client.Host, one.footprint.Bytes) != nil {
+		return nil
 	}
-	one.lastSeen = now
+	one.since = all.from // The image owns that memory, so it is set after the measurement.
+	s.ledger.Add(capacity.TelemetryClients, client.Host, one.footprint)
+	s.byID.Add(id, one)
 	return one
 }
 

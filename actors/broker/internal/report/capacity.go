@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -17,28 +18,37 @@ func (r *Reporter) observeCapacity() {
 	if r.DropAbandoned != nil {
 		r.DropAbandoned()
 	}
-	observe := func(resource capacity.Resource, bytesEach int, count func(*partition.Replica) int) {
+	observe := func(resource capacity.Resource, footprint func(*partition.Replica) capacity.Amount) {
 		r.Account.Observe(resource, func(yield func(string, capacity.Amount) bool) {
 			r.Table.Each(func(topic *partition.Topic) bool {
-				sum := 0
+				var sum capacity.Amount
 				for _, replica := range topic.Replicas {
 					if replica != nil {
-						sum += count(replica)
+						sum = sum.Plus(footprint(replica))
 					}
 				}
-				return yield(topic.Name, capacity.Of(sum, bytesEach))
+				return yield(topic.Name, sum)
 			})
 		})
 	}
-	observe(capacity.Replicas, capacity.ReplicaBytes, func(*partition.Replica) int { return 1 })
-	observe(capacity.Producers, capacity.ProducerBytes, producersOf)
+	observe(capacity.Replicas, replicaFootprint)
+	observe(capacity.Producers, producersFootprint)
+	observe(capacity.ShareStates, (*partition.Replica).ShareFootprint)
+	r.Account.Observe(capacity.Metadata, maps.All(r.Current.Image().Footprint()))
+	if r.Schemas != nil {
+		r.Account.Observe(capacity.Schemas, r.Schemas)
+	}
 }
 
-func producersOf(replica *partition.Replica) int {
+func replicaFootprint(*partition.Replica) capacity.Amount {
+	return capacity.Of(1, capacity.ReplicaBytes)
+}
+
+func producersFootprint(replica *partition.Replica) capacity.Amount {
 	if view := replica.View(); view != nil {
-		return view.Producers()
+		return capacity.Of(view.Producers(), capacity.ProducerBytes)
 	}
-	return 0
+	return capacity.Amount{}
 }
 
 // AdmitReplicas returns an error if a node cannot go from held to wanted replicas.

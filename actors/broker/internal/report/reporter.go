@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net"
 	"slices"
 	"sync/atomic"
@@ -51,6 +52,7 @@ type Sources struct {
 	DropAbandoned  func()                                 // frees what clients have left in the account
 	IssuerProblems func() []string                        // nil without a token issuer
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
+	Schemas        iter.Seq2[string, capacity.Amount]     // the footprint of that registry, or nil
 }
 
 // Reporter describes a node and its cluster. It reads only published values, so any goroutine may use it.

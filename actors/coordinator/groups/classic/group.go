@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -148,6 +149,15 @@ func (g *Group) ProtocolType() string { return g.protocolType }
 
 // Vacant reports whether the group has no members and nobody is about to join.
 func (g *Group) Vacant() bool { return len(g.members) == 0 && len(g.pending) == 0 && len(g.saves) == 0 }
+
+// MemberBytes returns the memory of the member that has the id or else the instance id, or 0 if none has.
+func (g *Group) MemberBytes(id string, instance *string) int64 {
+	m := g.index[id]
+	if m == nil && instance != nil {
+		m = g.index[g.statics[*instance]]
+	}
+	return capacity.SizeOf(m)
+}
 
 // Recorded reports whether the group has been written to the log, or is being written.
 func (g *Group) Recorded() bool { return g.generation > 0 }

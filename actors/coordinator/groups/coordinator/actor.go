@@ -224,7 +224,7 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 			m.Answer(groupactor.Missing(m.Body), nil)
 			return
 		}
-		if !m.AdmitGroup(a.options.Settings.Account) {
+		if !m.AdmitGroup(a.options.Settings) {
 			return
 		}
 		one = a.spawn(c, m.Group, groupactor.State{}, nil)

@@ -125,7 +125,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	}
 	a.core = core
 	a.syncRegexes(c)
-	a.publish()
+	a.publish(c)
 	a.wakeAt(c)
 }
 
@@ -168,7 +168,7 @@ func (a *Actor) proceed(c *kit.Context) {
 	}
 	a.startStateOps(c)
 	a.syncRegexes(c)
-	a.publish()
+	a.publish(c)
 	a.wakeAt(c)
 	if a.core.vacant() {
 		c.Parent().Tell(Vacant{Group: c.Self(), Handled: a.handled})
@@ -253,9 +253,9 @@ func (a *Actor) onFollow(c *kit.Context) {
 	a.syncRegexes(c)
 }
 
-func (a *Actor) publish() {
+func (a *Actor) publish(c *kit.Context) {
 	now := a.core.summary()
-	footprint := a.core.footprint(now.Members)
+	footprint := a.core.footprint(c.Now())
 	a.footprint.Replace(a.ledger, a.options.Group, footprint)
 	a.footprint = footprint
 	before := a.options.Listing.Load()

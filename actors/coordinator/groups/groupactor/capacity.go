@@ -1,11 +1,8 @@
 package groupactor
 
 import (
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"time"
 
-	"github.com/chronik-go/chronik/actors/coordinator/groups/consumer"
-	"github.com/chronik-go/chronik/actors/coordinator/groups/share"
-	"github.com/chronik-go/chronik/actors/coordinator/groups/streams"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -24,16 +21,41 @@ func (f Footprint) Replace(ledger *capacity.Ledger, group string, with Footprint
 
 // Footprint returns the footprint of the group while it is idle.
 func (i *Idle) Footprint() Footprint {
-	bytes := capacity.IdleGroupBytes + len(i.Summary.Group) + len(i.record)
+	bytes := capacity.IdleGroupBytes + len(i.Summary.Group) + len(i.record) + int(capacity.SizeOf(i.topics))
 	for _, record := range i.epochRecords {
 		bytes += len(record.value)
 	}
 	return Footprint{capacity.Of(1, bytes), i.offsets.Footprint()}
 }
 
-func (c *core) footprint(members int) Footprint {
+// groupSize is the memory of a group apart from its offsets.
+type groupSize struct {
+	bytes    int64 // as last measured, plus the estimates of the requests since
+	isStale  bool  // The group may have changed since it was measured.
+	second   time.Time
+	measured int64 // bytes that were measured in that second
+}
+
+// maxMeasuredBytes ends the measurements of a group for the rest of a second. Otherwise a rebalance would
+// take time by the square of the members.
+const maxMeasuredBytes = 2 << 20
+
+// footprint returns the footprint of a group that has an actor.
+func (c *core) footprint(now time.Time) Footprint {
+	size := &c.size
+	if size.isStale && now.Sub(size.second).Abs() >= time.Second {
+		size.second, size.measured = now, 0
+	}
+	if size.isStale && (size.measured < maxMeasuredBytes || c.empty()) {
+		size.bytes = capacity.SizeOf(c.id, c.classic, c.epochBased.group, c.epochBased.stored, c.regexes.matches,
+			c.history.rebalances, c.history.nonMembers)
+		for expression := range c.regexes.asked {
+			size.bytes += capacity.RegexpSize(expression)
+		}
+		size.isStale, size.measured = false, size.measured+size.bytes
+	}
 	return Footprint{
-		group:   capacity.Of(1, capacity.GroupBytes+len(c.id)+members*capacity.MemberBytes),
+		group:   capacity.Amount{Count: 1, Bytes: capacity.GroupBytes + size.bytes + c.upcomingBytes()},
 		offsets: c.offsets.Footprint().Plus(c.pending.Footprint()),
 	}
 }
@@ -64,26 +86,4 @@ func (c *core) refuseNewOffsets(r Commit) protocol.Code {
 func (c *core) hasOffset(item *CommitItem) bool {
 	_, known := c.offsets.Get(item.TopicPartition)
 	return known
-}
-
-// AdmitGroup reports whether the node has room for the group that the request creates, and answers the
-// request if not.
-func (m Ask) AdmitGroup(account *capacity.Account) bool {
-	refusal := account.Admit(capacity.Groups, capacity.UserOf(m.Group), int64(capacity.GroupBytes+len(m.Group)))
-	if refusal == nil {
-		return true
-	}
-	switch m.Body.(type) {
-	case *kmsg.ConsumerGroupHeartbeatRequest:
-		m.Answer(protocol.None, consumer.Refused(refusal))
-	case *kmsg.ShareGroupHeartbeatRequest:
-		m.Answer(protocol.None, share.Refused(refusal))
-	case *kmsg.StreamsGroupHeartbeatRequest:
-		m.Answer(protocol.None, streams.Refused(refusal))
-	case Commit: // Clients do not expect the other code in this response.
-		m.Answer(protocol.InvalidCommitOffsetSize, nil)
-	default:
-		m.Answer(refusal.Code, nil)
-	}
-	return false
 }

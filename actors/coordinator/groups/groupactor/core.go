@@ -79,6 +79,7 @@ type core struct {
 	offsets    offsets.Table
 	pending    offsets.Pending
 	history    history
+	size       groupSize
 	open       map[uint64]change
 	last       uint64 // last token of a write
 	ending     bool   // the group is being removed: no request changes it any more
@@ -102,6 +103,9 @@ type change struct {
 	records    []batch.Record // of such a batch
 }
 
+// changesMembers reports whether the write is about more than offsets.
+func (w *change) changesMembers() bool { return w.save != 0 || w.epochBased }
+
 type put struct {
 	at     offsets.TopicPartition
 	offset records.Offset
@@ -110,7 +114,7 @@ type put struct {
 
 func newCore(id string, settings *Settings, state State, now time.Time) (*core, error) {
 	c := &core{id: id, settings: settings, open: map[uint64]change{}, history: history{since: now}}
-	c.offsets, c.pending = state.Offsets, state.Pending
+	c.offsets, c.pending, c.size.isStale = state.Offsets, state.Pending, true
 	if !state.observed.IsZero() {
 		c.history.since = state.observed
 	}
@@ -140,6 +144,7 @@ func (c *core) ask(now time.Time, client classic.Client, body any, t classic.Tic
 	switch {
 	case body == DescribeHistory{}:
 		c.answer(t, protocol.None, c.describeHistory(now))
+	case !c.admit(queued{client, body, t}):
 	case c.isBatched(body):
 		c.askBatched(now, client, body, t)
 	case c.ended():
@@ -160,6 +165,7 @@ func (c *core) askClassic(now time.Time, client classic.Client, body any, t clas
 		response.ErrorCode = int16(c.classic.Heartbeat(now, r))
 		c.answer(t, protocol.None, response)
 	case *kmsg.LeaveGroupRequest:
+		c.size.isStale = true
 		c.answer(t, protocol.None, c.classic.Leave(now, r))
 	case Describe:
 		c.answer(t, protocol.None, c.classic.Describe())
@@ -250,6 +256,7 @@ func Absent(r Fetch) []Fetched {
 
 // tick handles the deadlines that have expired.
 func (c *core) tick(now time.Time) {
+	c.size.isStale = true
 	if c.epochBased.group != nil {
 		c.tickEpochGroup(now)
 		return
@@ -335,6 +342,7 @@ func (c *core) answer(t classic.Ticket, code protocol.Code, result any) {
 func (c *core) queueWrite(what change, list []batch.Record) {
 	c.last++
 	c.open[c.last] = what
+	c.size.isStale = c.size.isStale || what.changesMembers()
 	c.writes = append(c.writes, write{c.last, list, what.in})
 }
 
@@ -370,6 +378,7 @@ func (c *core) written(now time.Time, m Written) {
 		return
 	}
 	delete(c.open, m.Token)
+	c.size.isStale = c.size.isStale || what.changesMembers()
 	switch {
 	case what.save != 0:
 		c.saved(now, what.save, codeOfSave(code))

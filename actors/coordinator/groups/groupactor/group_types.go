@@ -23,6 +23,9 @@ type epochGroup interface {
 	Size() int      // members
 	Recorded() bool // whether the group has records in the log, counting uncommitted ones
 
+	HasMember(id string) bool
+	// MemberBytes returns the memory of a member, or 0 if it is unknown.
+	MemberBytes(id string, instance *string) int64
 	// ConsumedTopics returns the topics that the members subscribe to. Names may be repeated.
 	ConsumedTopics() []string
 	// Configure applies the broker's settings, overridden by the group's own configs.

@@ -96,7 +96,9 @@ func (c *core) matched(now time.Time, expression string, found []string, err err
 		}
 		return
 	}
-	c.regexes.matches[expression] = found
+	c.regexes.matches[expression], c.size.isStale = found, true
+	// Only now is it known how many partitions the heartbeats subscribe to.
+	waiting = slices.DeleteFunc(waiting, func(q queued) bool { return !c.admit(q) })
 	if len(waiting) == 0 {
 		waiting = []queued{{body: regexChanged{}}}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -90,6 +91,21 @@ func (g *Group[M, P, A, R]) Epoch() int32 { return g.GroupEpoch }
 
 // Size returns the number of members.
 func (g *Group[M, P, A, R]) Size() int { return g.Members.Len() }
+
+// HasMember reports whether the group has a member with that id.
+func (g *Group[M, P, A, R]) HasMember(id string) bool { return g.Members.Get(id) != nil }
+
+// MemberBytes returns the memory of the member that has the id or else the instance id, or 0 if none has.
+func (g *Group[M, P, A, R]) MemberBytes(id string, instance *string) int64 {
+	m := g.Members.Get(id)
+	if m == nil && instance != nil {
+		m = g.Static(*instance)
+	}
+	if m == nil {
+		return 0
+	}
+	return capacity.SizeOf(m, g.volatile[m.common().ID])
+}
 
 // MemberIDs returns the ids of the members, sorted.
 func (g *Group[M, P, A, R]) MemberIDs() []string { return SortedKeys(&g.Members) }

@@ -12,7 +12,8 @@ import (
 // Pending holds one group's transactional offset commits until their transaction markers arrive. The zero
 // value is empty.
 type Pending struct {
-	producers map[int64]map[TopicPartition]records.Offset
+	producers  map[int64]map[TopicPartition]records.Offset
+	extraBytes int // of the names of the topics, and of the metadata
 }
 
 // Put notes an offset that a producer's transaction commits.
@@ -23,7 +24,16 @@ func (p *Pending) Put(producer int64, at TopicPartition, o records.Offset) {
 	if p.producers[producer] == nil {
 		p.producers[producer] = map[TopicPartition]records.Offset{}
 	}
+	p.remove(p.producers[producer], at)
 	p.producers[producer][at] = o
+	p.extraBytes += len(at.Topic) + len(o.Metadata)
+}
+
+func (p *Pending) remove(places map[TopicPartition]records.Offset, at TopicPartition) {
+	if o, has := places[at]; has {
+		p.extraBytes -= len(at.Topic) + len(o.Metadata)
+		delete(places, at)
+	}
 }
 
 // Has reports whether a partition has a pending offset.
@@ -50,7 +60,8 @@ func (p *Pending) Footprint() capacity.Amount {
 	for _, places := range p.producers {
 		count += len(places)
 	}
-	return capacity.Of(count, capacity.OffsetBytes)
+	bytes := count*capacity.OffsetBytes + len(p.producers)*topicBytes + p.extraBytes
+	return capacity.Amount{Count: int64(count), Bytes: int64(bytes)}
 }
 
 // Partitions returns the partitions of the pending offsets for which keep returns true. The result is
@@ -71,7 +82,7 @@ func (p *Pending) Partitions(keep func(TopicPartition, records.Offset) bool) []T
 // deleted them.
 func (p *Pending) Remove(at TopicPartition) {
 	for producer, places := range p.producers {
-		if delete(places, at); len(places) == 0 {
+		if p.remove(places, at); len(places) == 0 {
 			delete(p.producers, producer)
 		}
 	}
@@ -86,7 +97,7 @@ func (p *Pending) End(producer, marker int64, commit bool, table *Table) {
 		if o.At >= marker {
 			continue
 		}
-		delete(places, at)
+		p.remove(places, at)
 		if known, has := table.Get(at); commit && (!has || o.At > known.At) {
 			table.Put(at, o)
 		}

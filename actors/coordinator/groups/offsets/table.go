@@ -21,12 +21,15 @@ func (p TopicPartition) compare(other TopicPartition) int {
 	return cmp.Or(cmp.Compare(p.Topic, other.Topic), cmp.Compare(p.Partition, other.Partition))
 }
 
+// topicBytes is the memory of the smallest map of partitions.
+const topicBytes = 600
+
 // Table holds the offsets of one group. The zero value is empty.
 type Table struct {
-	topics        map[string]map[int32]records.Offset
-	count         int
-	metadataBytes int    // of the offsets in topics
-	packed        string // has the offsets in the place of topics; see Pack
+	topics     map[string]map[int32]records.Offset
+	count      int
+	extraBytes int    // of the topics, and of the metadata of their offsets
+	packed     string // has the offsets in the place of topics; see Pack
 }
 
 // Len returns the number of offsets.
@@ -34,7 +37,7 @@ func (t *Table) Len() int { return t.count }
 
 // Footprint returns what the offsets count in a capacity account.
 func (t *Table) Footprint() capacity.Amount {
-	bytes := cmp.Or(len(t.packed), t.count*capacity.OffsetBytes+t.metadataBytes)
+	bytes := cmp.Or(len(t.packed), t.count*capacity.OffsetBytes+t.extraBytes)
 	return capacity.Amount{Count: int64(t.count), Bytes: int64(bytes)}
 }
 
@@ -48,12 +51,13 @@ func (t *Table) Put(at TopicPartition, o records.Offset) {
 		}
 		partitions = map[int32]records.Offset{}
 		t.topics[at.Topic] = partitions
+		t.extraBytes += topicBytes + len(at.Topic)
 	}
 	before, known := partitions[at.Partition]
 	if !known {
 		t.count++
 	}
-	t.metadataBytes += len(o.Metadata) - len(before.Metadata)
+	t.extraBytes += len(o.Metadata) - len(before.Metadata)
 	partitions[at.Partition] = o
 }
 
@@ -72,10 +76,11 @@ func (t *Table) Remove(at TopicPartition) {
 		return
 	}
 	t.count--
-	t.metadataBytes -= len(partitions[at.Partition].Metadata)
+	t.extraBytes -= len(partitions[at.Partition].Metadata)
 	delete(partitions, at.Partition)
 	if len(partitions) == 0 {
 		delete(t.topics, at.Topic)
+		t.extraBytes -= topicBytes + len(at.Topic)
 	}
 }
 

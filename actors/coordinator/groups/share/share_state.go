@@ -280,3 +280,6 @@ func without(p records.Partitions, id records.TopicID) records.Partitions {
 
 // Initialized returns the partitions whose share state is initialized.
 func (g *Group) Initialized() records.Partitions { return g.shareState.Initialized }
+
+// Initializing returns the partitions whose share state is being initialized.
+func (g *Group) Initializing() records.Partitions { return g.shareState.Initializing }

@@ -107,6 +107,18 @@ func (g *Group) State() State {
 	return Stable
 }
 
+// UnassignedTasks returns how many tasks of the topology are active on no member, or 0 if the group has no
+// members.
+func (g *Group) UnassignedTasks() (count int64) {
+	if g.Size() == 0 || g.latest.plan == nil {
+		return 0
+	}
+	for _, tasks := range g.latest.plan.tasks {
+		count += int64(tasks)
+	}
+	return max(count-int64(g.active.Len()), 0)
+}
+
 // Settle confirms the changes since the last Settle if their records are committed, and rolls them back
 // otherwise.
 func (g *Group) Settle(committed bool) {

@@ -28,6 +28,7 @@ func (c *core) finish(now time.Time, id string) {
 	}
 	wasOpen := t.Record().State.Open()
 	t.Written(true)
+	c.chargePartitions(id)
 	c.count(writing{id: id}, wasOpen, protocol.None)
 	c.queueCompletion(now, id, maxCompletionDelay)
 	c.release(id)

@@ -71,17 +71,18 @@ type marker struct {
 type core struct {
 	events []events.Event // until the actor publishes them
 
-	settings     *Settings
-	transactions map[string]*transaction.Transaction
-	ledger       *capacity.Ledger // counts the keys of transactions
-	writing      map[uint64]writing
-	awaitingID   map[uint64]request // requests that wait for a producer id
-	completions  completions
-	last         uint64           // last token of a write or a producer id request
-	parked       parked           // requests that wait for the end of a transaction
-	delayed      delayedResponses // EndTxn responses that wait for their markers
-	fences       map[string]connectionFence
-	loaded       time.Time // when the log had been read
+	settings       *Settings
+	transactions   map[string]*transaction.Transaction
+	ledger         *capacity.Ledger // counts the transactions
+	partitionBytes map[string]int64 // what the ledger has for the partitions of an id, unless that is 0
+	writing        map[uint64]writing
+	awaitingID     map[uint64]request // requests that wait for a producer id
+	completions    completions
+	last           uint64           // last token of a write or a producer id request
+	parked         parked           // requests that wait for the end of a transaction
+	delayed        delayedResponses // EndTxn responses that wait for their markers
+	fences         map[string]connectionFence
+	loaded         time.Time // when the log had been read
 
 	answers     []answer
 	unconfirmed []answer // responses from memory that await a leadership check
@@ -105,6 +106,7 @@ func newCore(settings *Settings) *core {
 		settings: settings, transactions: map[string]*transaction.Transaction{},
 		writing: map[uint64]writing{}, awaitingID: map[uint64]request{},
 		parked: newParked(), fences: map[string]connectionFence{}, ledger: settings.Account.Open(),
+		partitionBytes: map[string]int64{},
 	}
 }
 
@@ -157,6 +159,10 @@ func (c *core) handle(now time.Time, r request, fresh int64) {
 	}
 	switch body := r.body.(type) {
 	case Add:
+		if !c.hasRoomForPartitions(r.id, t.Record(), body.Partitions) {
+			c.answer(r.ticket, protocol.CoordinatorNotAvailable, nil)
+			return
+		}
 		c.proceed(r, t, t.Add(now, body.Producer, body.Partitions, body.TxnVersion))
 	case transaction.End:
 		c.proceed(r, t, t.End(now, body, fresh))
@@ -261,6 +267,8 @@ func (c *core) written(now time.Time, token uint64, code protocol.Code) {
 	if gone := t.Written(code == protocol.None); gone {
 		c.remove(w.id)
 		delete(c.fences, w.id)
+	} else if code != protocol.None {
+		c.chargePartitions(w.id)
 	}
 	c.count(w, before, code)
 	switch {

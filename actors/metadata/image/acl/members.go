@@ -65,6 +65,8 @@ func (s Set) WithOrphanedMember(m Member) Set { return s.putMember(m, true, true
 // WithoutMember returns the set without a membership, the same set if it does not have it.
 func (s Set) WithoutMember(m Member) Set { return s.putMember(m, false, false) }
 
+func (m Member) bytes() int64 { return int64(200 + len(m.Principal) + len(m.Group)) }
+
 func (m Member) key() string { return m.Principal + separator + m.Group }
 
 func (s Set) putMember(m Member, present, orphaned bool) Set {
@@ -79,6 +81,7 @@ func (s Set) putMember(m Member, present, orphaned bool) Set {
 	after := before.put(m.Group, m, present)
 	next.groups = next.groups.put(m.Principal, after, after != nil)
 	s.memberCount += after.len() - before.len()
+	s.bytes += int64(after.len()-before.len()) * m.bytes()
 	s.trees, s.cache = &next, new(cache)
 	return s
 }

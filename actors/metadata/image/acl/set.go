@@ -16,6 +16,7 @@ type Set struct {
 	cache *cache // Every change replaces it. It is nil in the zero value.
 
 	count, memberCount int
+	bytes              int64 // of the ACLs and the memberships
 }
 
 // trees are the indexes of a Set.
@@ -71,6 +72,12 @@ func allowKey(kind ResourceType, operation Operation, principal, hostKey string)
 // Len returns the number of ACLs.
 func (s Set) Len() int { return s.count }
 
+// Bytes returns the memory of the ACLs and the memberships.
+func (s Set) Bytes() int64 { return s.bytes }
+
+// bytes returns the memory of an ACL. The keys of the indexes repeat its texts.
+func (b *Binding) bytes() int64 { return int64(600 + 3*(len(b.Name)+len(b.Principal)+len(b.Host))) }
+
 // All iterates over the ACLs in the order of their patterns.
 func (s Set) All() iter.Seq[Binding] {
 	return s.Matching(Filter{
@@ -118,8 +125,10 @@ func (s Set) put(b *Binding, present bool) Set {
 		return s
 	case present:
 		list, s.count = slices.Concat(list[:at], []*Binding{b}, list[at:]), s.count+1
+		s.bytes += b.bytes()
 	default:
 		list, s.count = slices.Concat(list[:at], list[at+1:]), s.count-1
+		s.bytes -= b.bytes()
 	}
 	byHost = byHost.put(host, list, len(list) > 0)
 	*pattern = (*pattern).put(b.Principal, principalRules{b.Principal, byHost}, byHost != nil)

@@ -14,6 +14,7 @@ import (
 type Set struct {
 	entries persistent.SortedMap[Entity, Values]
 	count   [keys]int // how many entities have a limit of each key
+	bytes   int64
 }
 
 // Values is the limits of one entity. The zero value has none.
@@ -49,6 +50,14 @@ func (s *Set) Len() int {
 		return 0
 	}
 	return s.entries.Len()
+}
+
+// Bytes returns the memory of the quotas.
+func (s *Set) Bytes() int64 {
+	if s == nil {
+		return 0
+	}
+	return s.bytes
 }
 
 // Has reports whether any entity has a quota with that key.
@@ -105,8 +114,13 @@ func (s *Set) set(e Entity, k Key, value float64) *Set {
 	if value > 0 {
 		next.count[k]++
 	}
+	const entityBytes = 200
+	bytes := int64(entityBytes + len(e.User.name) + len(e.ClientID.name) + len(e.IP.name))
+	if values == (Values{}) {
+		next.bytes += bytes
+	}
 	if values.of[k] = value; values == (Values{}) {
-		next.entries = next.entries.Delete(e)
+		next.entries, next.bytes = next.entries.Delete(e), next.bytes-bytes
 	} else {
 		next.entries = next.entries.Set(e, values)
 	}

@@ -14,6 +14,7 @@ import (
 // value is empty.
 type Set struct {
 	credentials persistent.SortedMap[Key, Credential] // nil: none
+	bytes       int64
 }
 
 type byKey struct{}
@@ -29,6 +30,21 @@ func (s Set) Len() int {
 		return 0
 	}
 	return s.credentials.Len()
+}
+
+// Bytes returns the memory of the credentials.
+func (s Set) Bytes() int64 { return s.bytes }
+
+func (s Set) bytesOf(key Key) int64 {
+	c, has := s.credentials.Get(key)
+	if !has {
+		return 0
+	}
+	return int64(len(key.User)) + c.bytes()
+}
+
+func (c Credential) bytes() int64 {
+	return int64(200 + len(c.Salt) + len(c.StoredKey) + len(c.ServerKey))
 }
 
 // Find returns the credential of a user for a mechanism, if there is one.
@@ -53,13 +69,16 @@ func (s Set) With(key Key, c Credential) Set {
 	if s.credentials == nil {
 		s.credentials = persistent.Sorted(immutable.NewSortedMap[Key, Credential](byKey{}))
 	}
+	s.bytes -= s.bytesOf(key)
 	s.credentials = s.credentials.Set(key, c)
+	s.bytes += s.bytesOf(key)
 	return s
 }
 
 // Without returns the set without a credential, the same set if it does not have it.
 func (s Set) Without(key Key) Set {
 	if s.credentials != nil {
+		s.bytes -= s.bytesOf(key)
 		s.credentials = s.credentials.Delete(key)
 	}
 	return s

@@ -99,7 +99,8 @@ func (t Token) Check() error {
 // Tokens is the delegation tokens of a cluster. It never changes; any goroutine may read it. The zero value
 // is empty.
 type Tokens struct {
-	byID persistent.SortedMap[string, Token] // nil: none
+	byID  persistent.SortedMap[string, Token] // nil: none
+	bytes int64
 }
 
 // Len returns the number of tokens, including expired ones that have not been removed yet.
@@ -108,6 +109,25 @@ func (s Tokens) Len() int {
 		return 0
 	}
 	return s.byID.Len()
+}
+
+// Bytes returns the memory of the tokens.
+func (s Tokens) Bytes() int64 { return s.bytes }
+
+func (s Tokens) bytesOf(id string) int64 {
+	const tokenBytes, textBytes = 1000, 24
+	t, has := s.byID.Get(id)
+	if !has {
+		return 0
+	}
+	bytes := int64(tokenBytes + len(t.Owner) + len(t.Requester))
+	for _, text := range slices.Concat(t.Renewers, t.Groups) {
+		bytes += int64(textBytes + len(text))
+	}
+	for _, credential := range t.Credentials {
+		bytes += credential.bytes()
+	}
+	return bytes
 }
 
 // Find returns a token by its id.
@@ -149,13 +169,16 @@ func (s Tokens) With(t Token) Tokens {
 	if s.byID == nil {
 		s.byID = persistent.Sorted(immutable.NewSortedMap[string, Token](byID{}))
 	}
+	s.bytes -= s.bytesOf(t.ID)
 	s.byID = s.byID.Set(t.ID, t)
+	s.bytes += s.bytesOf(t.ID)
 	return s
 }
 
 // Without returns the set without a token, the same set if it does not have it.
 func (s Tokens) Without(id string) Tokens {
 	if s.byID != nil {
+		s.bytes -= s.bytesOf(id)
 		s.byID = s.byID.Delete(id)
 	}
 	return s
