@@ -164,7 +164,9 @@ func (c *content) add(next int64, batches []byte) int64 {
 		if err != nil || len(one) == 0 {
 			return next
 		}
-		if span := int64(one.LastOffsetDelta()) + 1; span >= partition.SkippedOffsets && one.Count() == 0 {
+		const restoredEpoch = 1 << 28 // The gap of a recovery has a lower one, and older versions had it too.
+		span := int64(one.LastOffsetDelta()) + 1
+		if span >= partition.SkippedOffsets && one.Count() == 0 && one.LeaderEpoch() >= restoredEpoch {
 			c.skipped, next, batches = span, int64(one.NextOffset()), rest
 			continue
 		}

@@ -62,6 +62,8 @@ type ledger struct {
 	acked  [][]logcheck.Entry // by partition
 	acks   []ack              // in the order of their coming
 	errors []error
+
+	writtenOff map[int32]int64 // the offset from which each partition has lost its records
 }
 
 func newLedger(partitions int32) *ledger { return &ledger{acked: make([][]logcheck.Entry, partitions)} }

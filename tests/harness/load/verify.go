@@ -31,6 +31,7 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 		from[int32(p)] = kgo.NewOffset().At(0)
 	}
 	logs := make([][]logcheck.Entry, options.Partitions)
+	skipped := make([]int64, options.Partitions)
 	client.AddConsumePartitions(map[string]map[int32]kgo.Offset{options.Topic: from})
 	for left > 0 {
 		fetches := client.PollFetches(ctx)
@@ -41,7 +42,10 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 		for records := fetches.RecordIter(); !records.Done(); left-- {
 			r := records.Next()
 			id, err := parse(r.Value, r.Partition)
-			if want := int64(len(logs[r.Partition])); err == nil && r.Offset != want {
+			want := int64(len(logs[r.Partition])) + skipped[r.Partition]
+			if from, lost := loads[0].ledger.writtenOff[r.Partition]; lost && want == from && r.Offset > want {
+				skipped[r.Partition], left = r.Offset-want, left-(r.Offset-want)
+			} else if err == nil && r.Offset != want {
 				err = fmt.Errorf("offset %d is due", want)
 			}
 			if err != nil {
@@ -71,12 +75,16 @@ func compare(logs [][]logcheck.Entry, loads []*Load) error {
 }
 
 // WriteOff removes the records from an offset on from the ledger, for a test that loses them on purpose. It
-// returns their number.
+// returns their number. Verify then accepts skipped offsets there.
 func (l *Load) WriteOff(partition int32, from int64) int {
 	l.ledger.mu.Lock()
 	defer l.ledger.mu.Unlock()
 	before := l.ledger.acked[partition]
 	kept := slices.DeleteFunc(before, func(e logcheck.Entry) bool { return e.Offset >= from })
 	l.ledger.acked[partition] = kept
+	if l.ledger.writtenOff == nil {
+		l.ledger.writtenOff = map[int32]int64{}
+	}
+	l.ledger.writtenOff[partition] = from
 	return len(before) - len(kept)
 }

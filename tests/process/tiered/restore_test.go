@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/node"
@@ -50,7 +51,8 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 	uploaded, uploadedPayments := s.uploadedEnds(orders, partitions), s.uploadedEnds(payments, 1)[0]
 	t.Log(s.command("restore", "--from", s.url(), "--yes"))
 	s.AwaitInSync(node.Deadline, orders, payments)
-	if ends := s.awaitOffset(orders, partitions, topics.Latest, 0); !slices.Equal(ends, uploaded) {
+	ends := s.awaitOffset(orders, partitions, topics.Latest, 0)
+	if !slices.EqualFunc(ends, uploaded, func(end, uploaded int64) bool { return end == uploaded+partition.SkippedOffsets }) {
 		t.Fatalf("the partitions end at %d, and they were uploaded up to %d", ends, uploaded)
 	}
 	lost := 0
@@ -65,9 +67,9 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 		t.Errorf("the group is at %d, %v; want %d", got.At, err, position)
 	}
 
-	// It goes on where the bucket ends, and the half upload stays until the operator removes the orphans.
+	// It goes on after the skipped offsets, and the half upload stays until the operator removes the orphans.
 	more := s.produce(orders, partitions, 1)
-	s.awaitOffset(orders, partitions, earliestLocal, slices.Max(uploaded)+1)
+	s.awaitOffset(orders, partitions, earliestLocal, slices.Max(ends)+1)
 	s.stop(more)
 	s.removeOrphans()
 	s.awaitTidy(orders)
@@ -104,10 +106,10 @@ func (s *site) uploadedEnds(name string, partitions int) []int64 {
 	s.t.Helper()
 	ends := make([]int64, partitions)
 	for _, object := range s.objects(name) {
-		partition, err := strconv.Atoi(path.Base(path.Dir(object.Name)))
+		index, err := strconv.Atoi(path.Base(path.Dir(object.Name)))
 		must(s.t, err)
 		if id, suffix, _ := archive.Parse(object.Name); suffix == archive.SuffixIndex {
-			ends[partition] = max(ends[partition], int64(id.End))
+			ends[index] = max(ends[index], int64(id.End))
 		}
 	}
 	return ends
