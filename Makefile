@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-goals bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster capacity bench-console bench-registry bench-mirror avro overload mirror-seeds space-seeds mistakes manual verify-status restarts \
+        bench-cluster capacity bench-console bench-registry bench-mirror avro frames overload mirror-seeds space-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos model chaos-programs haul short-haul
 
 # All tests but those of `make race` are built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -160,6 +160,9 @@ short-haul:
 
 avro: ## compare 10,000 compatibility verdicts with Apache Avro's; needs Java and Maven
 	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro $(LOW_PRIORITY) -- ./tests/interop/avro
+
+frames: ## compare the verdicts on 30,000 compressed batches with those of Kafka's decoders; needs Java and Maven
+	@CHRONIK_FRAMES_JAVA=1 $(RUNNER) test frames $(LOW_PRIORITY) -- ./tests/interop/frames
 
 console: ## use the console in Chromium, on a cluster of three
 	@$(RUNNER) stage console bash tests/interop/console/run.sh

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/local/pull"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -27,17 +26,6 @@ const (
 	// Latest skips the records that exist already.
 	Latest
 )
-
-// Verify checks the checksum of a fetched batch, and converts the message formats 0 and 1.
-func Verify(b batch.Batch) (batch.Batch, error) {
-	if b.Magic() != batch.Magic {
-		return b.ToV2()
-	}
-	if len(b) < batch.HeaderSize || !b.VerifyCRC() {
-		return nil, protocol.Errorf(protocol.CorruptMessage, "the batch at offset %d is damaged", b.BaseOffset())
-	}
-	return b, nil
-}
 
 // AppendRecords appends the records of a verified batch from an offset on, and returns the uncompressed size
 // of the batch. The records may refer to the memory of b. After an error, to is returned unchanged.

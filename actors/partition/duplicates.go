@@ -69,17 +69,25 @@ func (d SuspectedDuplicate) Confirm(r *Replica) (Appended, error) {
 	return d.answer, nil
 }
 
+// These limit the comparison, whose memory must not depend on what a batch decompresses to.
+const (
+	maxComparedRecords = 10_000
+	maxComparedBytes   = 8 << 20 // A larger record proves nothing.
+)
+
 // differsFrom reports whether stored has another record at one of the offsets of the original.
 func (d SuspectedDuplicate) differsFrom(stored batch.Batch) (differs bool) {
 	sums := map[protocol.Offset]uint64{} // by offset delta
 	// Records that cannot be read prove nothing, so both errors are left out.
-	_ = stored.Records(func(r batch.Record) bool {
-		sums[r.Offset-d.answer.BaseOffset] = contentSum(&r)
-		return true
+	_ = stored.Read(maxComparedBytes, func(r *batch.Record) bool {
+		if r.Omitted == 0 {
+			sums[r.Offset-d.answer.BaseOffset] = contentSum(r)
+		}
+		return len(sums) < maxComparedRecords
 	})
-	_ = d.sent.Records(func(r batch.Record) bool {
+	_ = d.sent.Read(maxComparedBytes, func(r *batch.Record) bool {
 		sum, survives := sums[r.Offset-d.sent.BaseOffset()]
-		differs = survives && sum != contentSum(&r)
+		differs = survives && r.Omitted == 0 && sum != contentSum(r)
 		return !differs
 	})
 	return differs

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/internal/requests"
@@ -54,7 +52,9 @@ type Fetched struct {
 	kmsg.FetchResponseTopicPartition
 	Throttle time.Duration
 
-	decoding kgo.ProcessFetchPartitionOpts
+	topic     string
+	committed bool
+	from      int64 // Earlier records of the first batch are left out.
 }
 
 // Fetch reads from the batch that has offset. The error is ErrEmpty, ErrNoPartition, a *kerr.Error or that of
@@ -66,18 +66,17 @@ func (r Reader) Fetch(ctx context.Context, offset int64, options Options) (Fetch
 	if options.MaxWait > 0 {
 		request.MinBytes, request.MaxWaitMillis = 1, int32(options.MaxWait.Milliseconds())
 	}
-	decoding := kgo.ProcessFetchPartitionOpts{Offset: offset, Topic: r.Topic, Partition: r.Partition}
-	if options.Whole {
-		decoding.Offset = 0
-	}
 	if options.Committed {
-		request.IsolationLevel, decoding.IsolationLevel = requests.ReadCommitted, kgo.ReadCommitted()
+		request.IsolationLevel = requests.ReadCommitted
 	}
 	response, err := request.RequestWith(ctx, r.Leader)
 	if err != nil {
 		return Fetched{}, err
 	}
-	fetched := Fetched{Throttle: time.Duration(response.ThrottleMillis) * time.Millisecond, decoding: decoding}
+	fetched := Fetched{Throttle: time.Duration(response.ThrottleMillis) * time.Millisecond, topic: r.Topic}
+	if fetched.committed = options.Committed; !options.Whole {
+		fetched.from = offset
+	}
 	if response.ErrorCode != 0 || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 		fetched.ErrorCode = response.ErrorCode
 		return fetched, cmp.Or(kerr.ErrorForCode(response.ErrorCode), ErrNoPartition)
@@ -87,25 +86,6 @@ func (r Reader) Fetch(ctx context.Context, offset int64, options Options) (Fetch
 		return fetched, ErrEmpty
 	}
 	return fetched, kerr.ErrorForCode(fetched.ErrorCode)
-}
-
-var decompressor = kgo.DefaultDecompressor()
-
-// Records returns the records from the offset of the fetch on, and the offset for the next fetch. It omits
-// transaction markers and, for read_committed, aborted records. An error comes with the records before it.
-//
-// It decompresses all batches at once. To bound that memory, scan RecordBatches with protocol/batch instead.
-func (f *Fetched) Records() (records []*kgo.Record, next int64, err error) {
-	decoded, next := kgo.ProcessFetchPartition(f.decoding, &f.FetchResponseTopicPartition, decompressor, nil)
-	if decoded.Err == nil && next <= f.decoding.Offset {
-		return nil, next, fmt.Errorf("no whole batch in %d bytes", len(f.RecordBatches))
-	}
-	if decoded.Err != nil { // franz-go skips a batch of an unknown format, and the next fetch must fail at it.
-		if next = f.decoding.Offset; len(decoded.Records) > 0 {
-			next = decoded.Records[len(decoded.Records)-1].Offset + 1
-		}
-	}
-	return decoded.Records, next, decoded.Err
 }
 
 // Offset returns the offset of requests.LogStart or requests.LogEnd.

@@ -98,7 +98,7 @@ func TestRecordsAreThoseThatAConsumerGets(t *testing.T) {
 		"committed":      {batches: log, committed: true, want: []int64{1, 4, 5}, next: 6},
 		"only a marker":  {batches: marker, next: 4},
 		"cut off":        {batches: log[:len(log)-1], want: []int64{1, 2}, next: 4},
-		"damaged":        {batches: damaged, fails: true, want: []int64{1, 2}, next: 3},
+		"damaged":        {batches: damaged, fails: true, want: []int64{1, 2}, next: 4},
 		"unknown format": {batches: slices.Concat(pair(0), unknown), fails: true, want: []int64{1}, next: 2},
 		"no whole batch": {batches: log[:30], fails: true, next: 1},
 	} {

@@ -139,14 +139,11 @@ func (b Batch) Ends() (commit, ends bool) {
 }
 
 func appendRecord(to []byte, r *Record, base int64, delta int32) []byte {
-	size := 1 + varintSize(r.Timestamp-base) + varintSize(int64(delta)) + bytesSize(len(r.Key)) +
-		bytesSize(len(r.Value)) + varintSize(int64(len(r.Headers)))
+	size := bytesSize(len(r.Key)) + bytesSize(len(r.Value)) + varintSize(int64(len(r.Headers)))
 	for _, h := range r.Headers {
 		size += bytesSize(len(h.Key)) + bytesSize(len(h.Value))
 	}
-	to = append(binary.AppendVarint(to, int64(size)), 0)
-	to = binary.AppendVarint(to, r.Timestamp-base)
-	to = binary.AppendVarint(to, int64(delta))
+	to = appendHead(to, r.Timestamp-base, int64(delta), size)
 	to = appendBytes(to, r.Key)
 	to = appendBytes(to, r.Value)
 	to = binary.AppendVarint(to, int64(len(r.Headers)))
@@ -156,6 +153,13 @@ func appendRecord(to []byte, r *Record, base int64, delta int32) []byte {
 		to = appendBytes(to, h.Value)
 	}
 	return to
+}
+
+// appendHead appends the length of a record and its fields before the key, which rest bytes follow.
+func appendHead(to []byte, timestampDelta, offsetDelta int64, rest int) []byte {
+	size := 1 + varintSize(timestampDelta) + varintSize(offsetDelta) + rest
+	to = append(binary.AppendVarint(to, int64(size)), 0)
+	return binary.AppendVarint(binary.AppendVarint(to, timestampDelta), offsetDelta)
 }
 
 // varintSize returns the length of a zigzag varint.

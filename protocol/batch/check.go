@@ -34,6 +34,8 @@ type Rules struct {
 type Inspector interface {
 	// Inspect is called for each record in order. A nil slice is null. All are valid only during the call.
 	Inspect(key, value []byte, headers EncodedHeaders)
+	// Omit is called instead for a large compressed record, which is checked without being held.
+	Omit()
 }
 
 // ShapeError reports that the records of a partition are not exactly one batch of a format that the client
@@ -79,6 +81,8 @@ func Check(records []byte, maxBytes int) (Batch, error) {
 // Stricter than Kafka, whose clients never send such things: an unknown codec (Kafka stumbles over it and
 // answers UNKNOWN_SERVER_ERROR), offset deltas that do not count up from 0 in records that are not
 // compressed, a transactional batch without a producer id.
+//
+// Compressed records that Kafka's Java client cannot decompress get UNKNOWN_SERVER_ERROR, as in Kafka.
 //
 // Attributes that only the broker may set are cleared: the log append time flag if the topic uses create
 // times, and the delete horizon, after which compaction drops tombstones.

@@ -111,7 +111,7 @@ func (v *recordCheck) plain(rest []byte) error {
 
 // compressed walks compressed records.
 func (v *recordCheck) compressed(b Batch) error {
-	s, err := openStream(b.Codec(), b[HeaderSize:])
+	s, err := openStream(b.Codec(), b[HeaderSize:], !v.rules.Sparse) // A copy takes what its source has stored.
 	if err != nil {
 		return protocol.Errorf(protocol.UnknownServerError, "%s", *protocol.MessageOf(err))
 	}
@@ -124,7 +124,7 @@ func (v *recordCheck) compressed(b Batch) error {
 		} else if v.seen >= v.count {
 			break
 		}
-		if err := s.nextRecord(&one); err != nil {
+		if err := s.nextRecord(&one, 0, false); err != nil {
 			return v.unreadable(err, fmt.Sprintf("record %d", v.seen))
 		}
 		if err := v.parsed(&one); err != nil {
@@ -139,8 +139,10 @@ func (v *recordCheck) compressed(b Batch) error {
 
 // parsed validates a record that fast has left.
 func (v *recordCheck) parsed(record *raw) error {
-	if v.rules.Inspector != nil {
-		v.rules.Inspector.Inspect(record.key, record.value, record.headers)
+	if inspector := v.rules.Inspector; inspector != nil && record.omitted {
+		inspector.Omit()
+	} else if inspector != nil {
+		inspector.Inspect(record.key, record.value, record.headers)
 	}
 	return v.record(record.outline())
 }

@@ -15,21 +15,27 @@ type Entry struct {
 	Tombstone bool // its value is null
 }
 
-// Entries calls fn for each record in order, like Records, but decodes only the fields that log compaction
+// entryBytes is the memory that compaction takes for each record of the batch at hand.
+const entryBytes = 40
+
+// Entries calls fn for each record in order, like Records, but holds only the fields that log compaction
 // needs.
 func (b Batch) Entries(fn func(e Entry) bool) error {
-	s, err := openStream(b.Codec(), b[HeaderSize:])
+	s, err := openStream(b.Codec(), b[HeaderSize:], false)
 	if err != nil {
 		return err
 	}
 	defer s.close()
+	if s.decoder != nil && !s.state.memory.take(entryBytes*int(max(b.Count(), 0))) {
+		return protocol.Errorf(protocol.InvalidRecord, "a batch of %d records: %v", b.Count(), errMemory)
+	}
 	var one raw
 	for i := int32(0); i < b.Count(); i++ {
 		if plain, key, value, size := parseFast(s.window[s.start:s.end]); size > 0 {
 			record := s.window[s.start : s.start+size]
 			one.offsetDelta, one.key, one.value = plain.offsetDelta, key.in(record), value.in(record)
 			s.start += size
-		} else if err := s.nextRecord(&one); err != nil {
+		} else if err := s.nextRecord(&one, 0, true); err != nil {
 			return protocol.Errorf(protocol.InvalidRecord, "record %d of %d: %v", i, b.Count(), err)
 		}
 		offset := b.BaseOffset() + protocol.Offset(one.offsetDelta)
@@ -40,99 +46,10 @@ func (b Batch) Entries(fn func(e Entry) bool) error {
 	return nil
 }
 
-// NoHorizon tells Retain not to set a delete horizon.
-const NoHorizon int64 = -1
-
 // DeleteHorizon returns the time (milliseconds since the epoch) from which on compaction may drop the
 // tombstones or the marker in the batch, false if it was not set yet (KIP-534).
 func (b Batch) DeleteHorizon() (int64, bool) {
 	return b.BaseTimestamp(), b.Attributes()&flagDeleteHorizon != 0
-}
-
-// Retain returns a batch with each record i for which keep[i] is true. Offsets, sequence numbers, timestamps
-// and codec stay the same, and so does the range of offsets, since the last sequence number follows from it.
-// A horizon other than NoHorizon becomes the delete horizon, which replaces the base timestamp. b is not
-// changed.
-func (b Batch) Retain(keep []bool, horizon int64) (Batch, error) {
-	return new(Retainer).Retain(b, keep, horizon)
-}
-
-// Retainer has the buffer for many calls of Batch.Retain. The zero value is ready for use.
-type Retainer struct{ buffer []byte }
-
-// Retain is like Batch.Retain, but its result is valid only until the next call.
-func (r *Retainer) Retain(b Batch, keep []bool, horizon int64) (Batch, error) {
-	s, err := openStream(b.Codec(), b[HeaderSize:])
-	if err != nil {
-		return nil, err
-	}
-	defer s.close()
-	shift := int64(0)
-	if horizon != NoHorizon {
-		shift = b.BaseTimestamp() - horizon
-	}
-	fresh := Batch(append(slices.Grow(r.buffer[:0], len(b)), b[:HeaderSize]...))
-	count, newest := 0, NoTimestamp
-	var one raw
-	for i := range keep {
-		data, err := s.next()
-		if err != nil || keep[i] && !one.parse(data) {
-			return nil, protocol.Errorf(protocol.InvalidRecord, "record %d of %d is broken", i, b.Count())
-		}
-		if !keep[i] {
-			continue
-		}
-		fresh = appendShifted(fresh, data, shift)
-		newest = max(newest, b.BaseTimestamp()+one.timestampDelta)
-		count++
-	}
-	if count == 0 {
-		return b.Emptied(), nil
-	}
-	if b.TimestampType() == LogAppendTime {
-		newest = b.MaxTimestamp()
-	}
-	if r.buffer = fresh; b.Codec() != NoCompression {
-		fresh = append(fresh[:HeaderSize], compress(b.Codec(), 0, fresh[HeaderSize:])...)
-	}
-	if horizon != NoHorizon {
-		binary.BigEndian.PutUint16(fresh[atAttributes:], uint16(b.Attributes()|flagDeleteHorizon))
-		binary.BigEndian.PutUint64(fresh[atBaseTimestamp:], uint64(horizon))
-	}
-	binary.BigEndian.PutUint32(fresh[atLength:], uint32(len(fresh)-Overhead))
-	binary.BigEndian.PutUint32(fresh[atCount:], uint32(count))
-	fresh.setMaxTimestamp(newest)
-	return fresh, nil
-}
-
-// From returns the batch without its records below an offset, as Retain does, or b itself if it has none.
-func (b Batch) From(offset protocol.Offset) (Batch, error) {
-	if offset <= b.BaseOffset() {
-		return b, nil
-	}
-	var keep []bool
-	err := b.Entries(func(e Entry) bool {
-		keep = append(keep, e.Offset >= offset)
-		return true
-	})
-	if err != nil || !slices.Contains(keep, false) {
-		return b, err
-	}
-	return b.Retain(keep, NoHorizon)
-}
-
-// appendShifted appends a record whose body is given, its timestamp delta raised by shift.
-func appendShifted(to, body []byte, shift int64) []byte {
-	if shift == 0 {
-		to = binary.AppendVarint(to, int64(len(body)))
-		return append(to, body...)
-	}
-	delta, n := varlong(body[1:])
-	var changed [binary.MaxVarintLen64]byte
-	size := binary.PutVarint(changed[:], delta+shift)
-	to = binary.AppendVarint(to, int64(len(body)-n+size))
-	to = append(append(to, body[0]), changed[:size]...)
-	return append(to, body[1+n:]...)
 }
 
 // Emptied returns the batch without records: a header that keeps its offsets, its sequence numbers and its
@@ -168,8 +85,7 @@ const compactedMark = 1
 func CompactedFiller(base, last protocol.Offset, epoch protocol.LeaderEpoch) Batch {
 	b := Filler(base, last, epoch)
 	binary.BigEndian.PutUint64(b[atBaseTimestamp:], compactedMark)
-	binary.BigEndian.PutUint32(b[atCRC:], b.computeCRC())
-	return b
+	return b.sign()
 }
 
 // ShowsCompaction reports whether a batch lacks records, has a delete horizon, or is a CompactedFiller.

@@ -15,17 +15,18 @@ type decoder interface {
 	release()
 }
 
-// openDecoder returns a decoder for data; codec is one that compresses.
-func openDecoder(codec Codec, data []byte) (decoder, error) {
+// openDecoder returns a decoder for data; codec is one that compresses. Unless the data is being produced,
+// the decoder also reads framings that Kafka refuses, since earlier releases have stored those.
+func openDecoder(codec Codec, data []byte, produced bool, memory *allowance) (decoder, error) {
 	switch codec {
 	case Gzip:
 		return openGzip(data)
 	case Snappy:
-		return openSnappy(data), nil
+		return openSnappy(data, produced, memory), nil
 	case LZ4:
-		return openLZ4(data), nil
+		return openLZ4(data, produced, memory)
 	default:
-		return openZstd(data)
+		return openZstd(data, memory)
 	}
 }
 

@@ -25,6 +25,12 @@
 //	key length varint, -1 null | key | value length varint, -1 null | value |
 //	header count varint | { key length varint | key | value length varint, -1 null | value } ... |
 //
+// # Memory
+//
+// Everything that looks inside a batch uses one reader (stream.go). It decompresses through a small window,
+// and holds a larger record only for a caller that needs its contents. All readers of a process take their
+// memory from one budget (memory.go), so neither one batch nor many can exhaust a node.
+//
 // # What it does not do
 //
 // The package has no partition state, so the partition checks the order of sequence numbers. Messages of

@@ -53,6 +53,16 @@ func signIfWhole(records []byte) {
 	}
 }
 
+// FuzzReaders: a record that is checked piece by piece gets the verdict of one that is held, and so does a batch.
+func FuzzReaders(f *testing.F) {
+	f.Add([]byte(Build(Options{}, three()...)[HeaderSize:]), int32(3))
+	f.Add([]byte{16, 0, 0, 0, 1, 1, 2, 0, 8}, int32(1))
+	f.Fuzz(func(t *testing.T, data []byte, count int32) {
+		checkSkimming(t, data)
+		checkCodecsAgree(t, data, count)
+	})
+}
+
 // FuzzRecords reads records of all codecs from bytes that nobody has checked.
 func FuzzRecords(f *testing.F) {
 	seeds(f)

@@ -3,7 +3,6 @@ package batch
 import (
 	"encoding/binary"
 	"hash/crc32"
-	"io"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -25,6 +24,17 @@ const (
 
 // maxLegacyBytes limits the decompressed size of a wrapper message, in bytes.
 const maxLegacyBytes = 64 << 20
+
+// Verified checks the checksum of a fetched batch, and converts the message formats 0 and 1.
+func (b Batch) Verified() (Batch, error) {
+	if b.Magic() != Magic {
+		return b.ToV2()
+	}
+	if len(b) < HeaderSize || !b.VerifyCRC() {
+		return nil, protocol.Errorf(protocol.CorruptMessage, "the batch at offset %d is damaged", b.BaseOffset())
+	}
+	return b, nil
+}
 
 // ToV2 up-converts a message of format v0 or v1, as returned by Split, to a v2 batch with the same offsets,
 // timestamps and codec. The converted batch does not alias b. A v2 batch is returned unchanged.
@@ -128,17 +138,9 @@ func (m *legacy) inner(codec Codec, magic int8) ([]Record, error) {
 		return nil, protocol.Errorf(protocol.UnsupportedCompressionType, "old messages have no compression %d",
 			int8(codec))
 	}
-	decoder, err := openDecoder(codec, m.Value)
+	data, err := Decompress(codec, m.Value, maxLegacyBytes)
 	if err != nil {
 		return nil, err
-	}
-	defer decoder.release()
-	data, err := io.ReadAll(io.LimitReader(decoder, maxLegacyBytes+1))
-	switch {
-	case err != nil:
-		return nil, err
-	case len(data) > maxLegacyBytes:
-		return nil, errTooLarge
 	}
 	var records []Record
 	for len(data) > 0 {

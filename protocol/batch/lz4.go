@@ -14,11 +14,12 @@ import (
 // A frame of LZ4 as clients write it:
 //
 //	magic u32 | flags u8 | block sizes u8 | content size u64, if flagged | header checksum u8 |
-//	{ length u32, highest bit: stored as it is | block } ... | 0 u32 | checksum of the content, if flagged
+//	{ length u32, highest bit: stored as it is | block | its checksum u32, if flagged } ... | 0 u32 |
+//	checksum of the content u32, if flagged
 //
-// lz4Blocks reads frames with independent blocks, the only ones that Kafka's consumers read. Like these it
+// lz4Blocks reads one frame with independent blocks, which is all that Kafka's consumers read. Like these it
 // skips the checksum of the content: computing it takes as long as decompressing, and the batch has one of
-// its own. Other frames are read by the library.
+// its own. The library reads other frames that are already stored.
 const (
 	lz4Magic = 0x184d2204
 
@@ -31,9 +32,16 @@ const (
 	lz4Stored = 1 << 31
 	// lz4Ratio is the most that LZ4 can reach: a byte stands for 255.
 	lz4Ratio = 255
+	// lz4LastLiterals is how many bytes at the end of a block must be literals.
+	lz4LastLiterals = 5
+	// lz4ReaderBytes bounds the buffers of the library's reader.
+	lz4ReaderBytes = 20 << 20
 )
 
-var errLZ4 = errors.New("the lz4 frame is broken")
+var (
+	errLZ4      = errors.New("the lz4 frame is broken")
+	errLZ4Frame = errors.New("it is no lz4 frame with independent blocks, the only kind that Kafka reads")
+)
 
 // lz4Blocks decodes block by block.
 type lz4Blocks struct {
@@ -42,18 +50,30 @@ type lz4Blocks struct {
 	block   []byte // the rest of the decoded one
 	buf     []byte
 	ended   bool
+
+	flags    byte
+	produced bool
+	memory   *allowance
+	taken    int
 }
 
 var lz4Pool = sync.Pool{New: func() any { return new(lz4Blocks) }}
 
-func openLZ4(data []byte) decoder {
+func openLZ4(data []byte, produced bool, memory *allowance) (decoder, error) {
 	blocks, largest, ok := cutLZ4Header(data)
-	if !ok {
-		return openLZ4Reader(data)
+	switch {
+	case !ok && produced:
+		return nil, errLZ4Frame
+	case !ok && !memory.take(lz4ReaderBytes):
+		return nil, errMemory
+	case !ok:
+		return openLZ4Reader(data), nil
 	}
 	d := lz4Pool.Get().(*lz4Blocks)
-	d.rest, d.largest, d.block, d.ended = blocks, largest, nil, false
-	return d
+	*d = lz4Blocks{
+		rest: blocks, largest: largest, buf: d.buf, flags: data[4], produced: produced, memory: memory,
+	}
+	return d, nil
 }
 
 // cutLZ4Header returns the blocks of a frame and how large one may be; false for a frame that is not of the
@@ -63,21 +83,21 @@ func cutLZ4Header(data []byte) (blocks []byte, largest int, ok bool) {
 		return nil, 0, false
 	}
 	flags, end := data[4], 6
-	if flags&^(lz4ContentSize|lz4ContentSum) != lz4Version|lz4Independent {
+	if flags&^(lz4BlockSums|lz4ContentSize|lz4ContentSum) != lz4Version|lz4Independent {
 		return nil, 0, false
 	}
 	if flags&lz4ContentSize != 0 {
 		end += 8
 	}
 	size := data[5] >> 4
-	if size < 4 || size > 7 || len(data) <= end || data[end] != byte(shortXXH32(data[4:end])>>8) {
+	if size < 4 || size > 7 || data[5]&0xf != 0 || len(data) <= end || data[end] != byte(xxh32(data[4:end])>>8) {
 		return nil, 0, false
 	}
 	return data[end+1:], 1 << (8 + 2*size), true
 }
 
-// shortXXH32 is the 32-bit xxHash, with seed 0, of less than 16 bytes.
-func shortXXH32(data []byte) uint32 {
+// xxh32 is the 32-bit xxHash with seed 0, which the lz4 library does not export.
+func xxh32(data []byte) uint32 {
 	const (
 		prime1 = 2654435761
 		prime2 = 2246822519
@@ -85,7 +105,18 @@ func shortXXH32(data []byte) uint32 {
 		prime4 = 668265263
 		prime5 = 374761393
 	)
-	h := uint32(prime5 + len(data))
+	h, length := uint32(prime5), uint32(len(data))
+	if length >= 16 {
+		lanes := [4]uint32{(prime1 + prime2) % (1 << 32), prime2, 0, 1<<32 - prime1}
+		for ; len(data) >= 16; data = data[16:] {
+			for i := range lanes {
+				lanes[i] = bits.RotateLeft32(lanes[i]+binary.LittleEndian.Uint32(data[4*i:])*prime2, 13) * prime1
+			}
+		}
+		h = bits.RotateLeft32(lanes[0], 1) + bits.RotateLeft32(lanes[1], 7) + bits.RotateLeft32(lanes[2], 12) +
+			bits.RotateLeft32(lanes[3], 18)
+	}
+	h += length
 	for ; len(data) >= 4; data = data[4:] {
 		h = bits.RotateLeft32(h+binary.LittleEndian.Uint32(data)*prime3, 17) * prime4
 	}
@@ -114,33 +145,50 @@ func (d *lz4Blocks) Read(to []byte) (int, error) {
 
 // decode decodes the next block, or finds the end of the frame.
 func (d *lz4Blocks) decode() error {
-	if len(d.rest) < 4 {
-		return errLZ4
+	block, stored, err := d.cutBlock()
+	if d.block = block; err != nil || stored || d.ended {
+		return err
 	}
-	head := binary.LittleEndian.Uint32(d.rest)
-	if d.rest = d.rest[4:]; head == 0 {
-		d.ended = true
-		return nil
+	d.block = nil
+	need := min(d.largest, lz4Ratio*len(block))
+	if !d.memory.grow(&d.taken, need) {
+		return errMemory
 	}
-	size := int(head &^ lz4Stored)
-	if size > len(d.rest) || size > d.largest {
-		return errLZ4
-	}
-	block := d.rest[:size]
-	d.rest = d.rest[size:]
-	if head&lz4Stored != 0 {
-		d.block = block
-		return nil
-	}
-	if need := min(d.largest, lz4Ratio*size); cap(d.buf) < need {
+	if cap(d.buf) < need {
 		d.buf = make([]byte, need)
 	}
 	n, err := lz4.UncompressBlock(block, d.buf[:min(cap(d.buf), d.largest)])
 	if err != nil {
 		return err
 	}
+	// The library takes a block that ends too soon after a match, and the reference decoder does not.
+	if tail := min(n, len(block), lz4LastLiterals); d.produced &&
+		(n == 0 || !bytes.HasSuffix(block, d.buf[n-tail:n])) {
+		return errLZ4
+	}
 	d.block = d.buf[:n]
 	return nil
+}
+
+func (d *lz4Blocks) cutBlock() (block []byte, stored bool, err error) {
+	if len(d.rest) < 4 {
+		return nil, false, errLZ4
+	}
+	head, rest := binary.LittleEndian.Uint32(d.rest), d.rest[4:]
+	size, sumBytes := int(head&^lz4Stored), 0
+	if d.ended = head == 0 || size == 0 && d.produced; d.ended && d.produced && d.flags&lz4ContentSum != 0 ||
+		!d.ended && d.flags&lz4BlockSums != 0 {
+		sumBytes = 4
+	}
+	if size+sumBytes > len(rest) || size > d.largest {
+		d.ended = false
+		return nil, false, errLZ4
+	}
+	if !d.ended && sumBytes > 0 && binary.LittleEndian.Uint32(rest[size:]) != xxh32(rest[:size]) {
+		return nil, false, errLZ4
+	}
+	d.rest = rest[size+sumBytes:]
+	return rest[:size], head&lz4Stored != 0, nil
 }
 
 // release returns the decoder to the pool with its buffer, which never exceeds maxPooledBlock.

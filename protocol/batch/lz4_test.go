@@ -2,7 +2,6 @@ package batch
 
 import (
 	"bytes"
-	"io"
 	"math/rand/v2"
 	"testing"
 
@@ -45,13 +44,11 @@ func TestLZ4FramesAreReadAsByTheLibrary(t *testing.T) {
 			_, _ = readLZ4(damaged) // which must not panic
 		}
 	}
-	if usual != 5 {
-		t.Errorf("%d kinds of frames were read by our own decoder, want all without checksums of blocks", usual)
+	if usual != 6 {
+		t.Errorf("%d kinds of frames were read by our own decoder, want all", usual)
 	}
 }
 
 func readLZ4(data []byte) ([]byte, error) {
-	d := openLZ4(data)
-	defer d.release()
-	return io.ReadAll(d)
+	return Decompress(LZ4, data, MaxDecompressedBytes)
 }

@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"io"
 	"runtime"
 	"testing"
 	"testing/synctest"
@@ -10,12 +9,7 @@ import (
 // A coder that is reused outside of the bubble in which it was made ends the process with a fatal error.
 func TestZstdWorksInOneBubbleAfterAnother(t *testing.T) {
 	roundTrip := func(t *testing.T) {
-		d, err := openZstd(compressZstd(0, []byte("hello")))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer d.release()
-		if got, err := io.ReadAll(d.(*zstdDecoder)); err != nil || string(got) != "hello" {
+		if got, err := Decompress(Zstd, compress(Zstd, 0, []byte("hello")), 5); err != nil || string(got) != "hello" {
 			t.Errorf("got %q, %v", got, err)
 		}
 	}

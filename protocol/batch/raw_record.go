@@ -11,6 +11,9 @@ type raw struct {
 	key, value     []byte
 	headerCount    int32
 	headers        []byte
+
+	size    int  // of the body
+	omitted bool // It was too large to be held, so it has no headers, and key and value are null or empty.
 }
 
 // outline holds the properties of a record that validation needs, without its contents.
@@ -85,30 +88,34 @@ func cutRecord(data []byte) (body, rest []byte, ok bool) {
 
 // parse reads the body of a record, which it must fill exactly.
 func (r *raw) parse(body []byte) bool {
-	if len(body) < minRecord {
+	r.size, r.omitted = len(body), false
+	rest, ok := r.parseHead(body)
+	if !ok {
 		return false
 	}
-	rest := body[1:] // no attribute of a record is in use
-	delta, n := varlong(rest)
-	if n == 0 {
-		return false
-	}
-	r.timestampDelta, rest = delta, rest[n:]
-	if r.offsetDelta, n = varint(rest); n == 0 {
-		return false
-	}
-	var ok bool
-	if r.key, rest, ok = cutBytes(rest[n:]); !ok {
+	if r.key, rest, ok = cutBytes(rest); !ok {
 		return false
 	}
 	if r.value, rest, ok = cutBytes(rest); !ok {
 		return false
 	}
+	var n int
 	if r.headerCount, n = varint(rest); n == 0 || r.headerCount < 0 {
 		return false
 	}
 	r.headers = rest[n:]
 	return r.headersFit()
+}
+
+// parseHead reads the fields before the key from the start of a body, and returns what follows them.
+func (r *raw) parseHead(body []byte) (rest []byte, ok bool) {
+	var n int
+	if r.timestampDelta, n = varlong(body[1:]); n == 0 { // No attribute of a record is in use.
+		return nil, false
+	}
+	rest = body[1+n:]
+	r.offsetDelta, n = varint(rest)
+	return rest[n:], n > 0
 }
 
 // headersFit reports whether the headers fill their bytes exactly.

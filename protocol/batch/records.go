@@ -1,6 +1,10 @@
 package batch
 
 import (
+	"cmp"
+	"math"
+	"slices"
+
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -11,6 +15,10 @@ type Record struct {
 	Key       []byte
 	Value     []byte
 	Headers   []RecordHeader
+
+	// Omitted is the size of a record that Read has not held, and otherwise 0. Such a record has no headers,
+	// and its key and value are empty unless they are null.
+	Omitted int
 }
 
 // RecordHeader is one header of a record. A nil Value is null.
@@ -19,27 +27,45 @@ type RecordHeader struct {
 	Value []byte
 }
 
-// Records calls fn for each record in order, decompressing as it goes, until fn returns false. It holds only
-// one record at a time; the slices of a Record are valid only during the call of fn.
+// headerBytes is about the memory that a decoded header takes beside its bytes, with one copy by the caller.
+const headerBytes = 96
+
+// Any is the limit with which Read holds each record that the budget of the process allows.
+const Any = math.MaxInt
+
+// Read calls fn for each record in order, decompressing as it goes, until fn returns false. It holds one
+// record at a time, which is valid only during the call of fn. A record is omitted if it would take more than
+// limit bytes of memory, or more than the budget allows; see Record.Omitted. So a caller that needs only
+// offsets and timestamps passes 0.
 //
 // The error is an *protocol.Error of code InvalidRecord if the records are broken, do not agree with the
 // header or decompress to more than MaxDecompressedBytes; fn has then been called for the earlier records.
-// Records after the one at which fn stopped are not read. Since few zstd batches with a large window are read
-// at the same time, fn must not wait for another batch to be read.
-func (b Batch) Records(fn func(r Record) bool) error {
-	s, err := openStream(b.Codec(), b[HeaderSize:])
+// Records after the one at which fn stopped are not read. Since readers take turns for memory, fn must not
+// read another batch or wait for one to be read.
+func (b Batch) Read(limit int, fn func(r *Record) bool) error {
+	s, err := openStream(b.Codec(), b[HeaderSize:], false)
 	if err != nil {
 		return err
 	}
+	return b.readFrom(&s, limit, fn)
+}
+
+// readFrom is Read for an open stream, which it closes.
+func (b Batch) readFrom(s *stream, limit int, fn func(r *Record) bool) error {
 	defer s.close()
 	var one raw
 	var r Record
-	for i := int32(0); i < b.Count(); i++ {
-		if err := s.nextRecord(&one); err != nil {
+	for i := range b.Count() {
+		if err := s.nextRecord(&one, limit, false); err != nil {
 			return protocol.Errorf(protocol.InvalidRecord, "record %d of %d: %v", i, b.Count(), err)
 		}
-		b.decode(&r, &one)
-		if !fn(r) {
+		need := headerBytes * int(one.headerCount)
+		omitted := one.omitted || one.size+need > limit
+		if s.decoder != nil {
+			need += one.size
+		}
+		b.decode(&r, &one, omitted || !s.hold(need))
+		if !fn(&r) {
 			return nil
 		}
 	}
@@ -47,6 +73,26 @@ func (b Batch) Records(fn func(r Record) bool) error {
 		return protocol.Errorf(protocol.InvalidRecord, "behind the last record: %v", err)
 	}
 	return nil
+}
+
+// Records is Read for callers that need each record whole. One that the budget does not allow gives
+// MESSAGE_TOO_LARGE.
+func (b Batch) Records(fn func(r Record) bool) error {
+	var omitted error
+	err := b.Read(Any, func(r *Record) bool {
+		omitted = r.CheckWhole()
+		return omitted == nil && fn(*r)
+	})
+	return cmp.Or(err, omitted)
+}
+
+// CheckWhole returns MESSAGE_TOO_LARGE for a record that Read has omitted.
+func (r *Record) CheckWhole() error {
+	if r.Omitted == 0 {
+		return nil
+	}
+	return protocol.Errorf(protocol.MessageTooLarge, "the record at offset %d has %d bytes, and %v", r.Offset,
+		r.Omitted, errMemory)
 }
 
 // RecordsInPlace calls fn for each record in order, and returns the size of the uncompressed records. Unlike
@@ -57,33 +103,28 @@ func (b Batch) RecordsInPlace(fn func(r *Record)) (int, error) {
 	if err != nil {
 		return 0, protocol.Errorf(protocol.InvalidRecord, "decompress the records: %v", err)
 	}
-	size := len(data)
-	var one raw
-	var r Record
-	for i := range b.Count() {
-		body, rest, ok := cutRecord(data)
-		if !ok || !one.parse(body) {
-			return 0, protocol.Errorf(protocol.InvalidRecord, "record %d of %d is malformed", i, b.Count())
+	var omitted error
+	err = b.readFrom(&stream{window: data, end: len(data)}, Any, func(r *Record) bool {
+		if omitted = r.CheckWhole(); omitted == nil {
+			fn(r)
 		}
-		b.decode(&r, &one)
-		fn(&r)
-		data = rest
-	}
-	if len(data) > 0 {
-		return 0, protocol.Errorf(protocol.InvalidRecord, "%d bytes follow the last record", len(data))
-	}
-	return size, nil
+		return omitted == nil
+	})
+	return len(data), cmp.Or(err, omitted)
 }
 
 // decode fills r from one, reusing the slice r.Headers.
-func (b Batch) decode(r *Record, one *raw) {
+func (b Batch) decode(r *Record, one *raw, omitted bool) {
 	r.Offset = b.BaseOffset() + protocol.Offset(one.offsetDelta)
 	r.Timestamp = b.BaseTimestamp() + one.timestampDelta
 	if b.TimestampType() == LogAppendTime {
 		r.Timestamp = b.MaxTimestamp()
 	}
-	r.Key, r.Value = one.key, one.value
-	r.Headers = one.appendHeaders(r.Headers[:0])
+	if r.Key, r.Value, r.Headers, r.Omitted = one.key, one.value, r.Headers[:0], 0; omitted {
+		r.Key, r.Value, r.Omitted = r.Key[:0:0], r.Value[:0:0], one.size
+	} else if one.headerCount > 0 {
+		r.Headers = one.appendHeaders(slices.Grow(r.Headers, int(one.headerCount)))
+	}
 }
 
 // appendHeaders appends the decoded headers, which parse has found sound.

@@ -243,7 +243,7 @@ func TestZstdWindowsAreBounded(t *testing.T) {
 	if taken, err := read(18); protocol.CodeOf(err) != protocol.InvalidRecord || taken > 1<<20 {
 		t.Errorf("256 MB: took %d, %v", taken, err)
 	}
-	if len(largeWindowSlots) != 0 {
+	if len(largeTurn) != 0 {
 		t.Error("a turn was not given back")
 	}
 }

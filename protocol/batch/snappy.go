@@ -7,7 +7,8 @@ import (
 	"io"
 	"sync"
 
-	"github.com/klauspost/compress/snappy"
+	"github.com/golang/snappy"
+	"github.com/klauspost/compress/s2"
 )
 
 // Java clients frame snappy data as the xerial library does; other clients send one raw block:
@@ -33,15 +34,23 @@ type snappyDecoder struct {
 	framed bool
 	block  []byte // the rest of the decoded block
 	buf    []byte
+
+	decodeBlock func(to, block []byte) ([]byte, error)
+	memory      *allowance
+	taken       int
 }
 
 var snappies = sync.Pool{New: func() any { return new(snappyDecoder) }}
 
-func openSnappy(data []byte) decoder {
+func openSnappy(data []byte, produced bool, memory *allowance) decoder {
+	framed := len(data) >= xerialHeader && bytes.HasPrefix(data, xerialMagic)
 	d := snappies.Get().(*snappyDecoder)
-	d.rest, d.framed, d.block = data, false, nil
-	if len(data) >= xerialHeader && bytes.HasPrefix(data, xerialMagic) {
-		d.rest, d.framed = data[xerialHeader:], true
+	*d = snappyDecoder{rest: data, framed: framed, buf: d.buf, decodeBlock: s2.Decode, memory: memory}
+	if framed {
+		d.rest = data[xerialHeader:]
+	}
+	if produced { // S2 extends snappy by codes that other libraries refuse.
+		d.decodeBlock = snappy.Decode
 	}
 	return d
 }
@@ -89,7 +98,10 @@ func (d *snappyDecoder) decode() error {
 	if size > maxSnappyRatio*len(block) || size > MaxDecompressedBytes {
 		return errSnappy
 	}
-	if d.block, err = snappy.Decode(d.buf, block); err != nil {
+	if !d.memory.grow(&d.taken, size) {
+		return errMemory
+	}
+	if d.block, err = d.decodeBlock(d.buf, block); err != nil {
 		return err
 	}
 	d.buf = d.block[:cap(d.block)]

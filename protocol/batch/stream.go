@@ -9,16 +9,11 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// MaxDecompressedBytes is the maximum size of the decompressed records of one batch. Decompression uses a
-// window, so it takes only as much memory as the largest record.
+// MaxDecompressedBytes is the maximum size of the decompressed records of one batch.
 const MaxDecompressedBytes = 256 << 20
 
-// firstWindow is the initial size of a stream's window, and largestPooled is the size of the largest window
-// that is kept for reuse.
-const (
-	firstWindow   = 32 << 10
-	largestPooled = 128 << 10
-)
+// windowBytes is the size of a stream's window. It grows only for a larger record that a caller needs whole.
+const windowBytes = 64 << 10
 
 var (
 	errTruncated = errors.New("the data ends within a record")
@@ -26,39 +21,80 @@ var (
 	errLength    = errors.New("impossible length")
 	errBroken    = errors.New("its fields do not fit its length")
 	errLeftOver  = errors.New("there is more data")
+	errMemory    = errors.New("it needs more than a quarter of the memory limit (memory.limit)")
 )
 
-// stream returns the records of a batch one by one, from a window that slides over the decompressed data.
-// Without compression the window is the data and there is no decoder.
+// stream is a window that slides over decompressed data. Without compression the window is the data, and
+// there is no decoder.
 type stream struct {
 	window  []byte // window[start:end] has the decompressed data
 	start   int
 	end     int
 	total   int // decompressed so far
 	decoder decoder
-	pooled  *[]byte
+	state   *streamState
 }
 
-var windows = sync.Pool{New: func() any { w := make([]byte, firstWindow); return &w }}
+// streamState is the part of a stream that lives on the heap.
+type streamState struct {
+	memory allowance
+	held   int // the memory that was taken for records
+	window [windowBytes]byte
+}
 
-// openStream starts reading data. A codec that is not known gives UNSUPPORTED_COMPRESSION_TYPE.
-func openStream(codec Codec, data []byte) (stream, error) {
+var streamStates = sync.Pool{New: func() any { return new(streamState) }}
+
+// openStream starts reading data. A codec that is not known gives UNSUPPORTED_COMPRESSION_TYPE. Data that is
+// being produced must have a framing that Kafka's clients can read.
+func openStream(codec Codec, data []byte, produced bool) (stream, error) {
 	if codec == NoCompression {
 		return stream{window: data, end: len(data)}, nil
 	}
 	if codec < NoCompression || codec > Zstd {
 		return stream{}, protocol.Errorf(protocol.UnsupportedCompressionType, "unknown compression %d", int8(codec))
 	}
-	d, err := openDecoder(codec, data)
+	s := stream{state: newStreamState(produced)}
+	d, err := openDecoder(codec, data, produced, &s.state.memory)
 	if err != nil {
+		s.close()
 		return stream{}, protocol.Errorf(protocol.InvalidRecord, "cannot read %s data: %v", codec, err)
 	}
-	pooled := windows.Get().(*[]byte)
-	return stream{window: *pooled, decoder: d, pooled: pooled}, nil
+	s.window, s.decoder = s.state.window[:], d
+	return s, nil
+}
+
+func newStreamState(produced bool) *streamState {
+	state := streamStates.Get().(*streamState)
+	if state.held, state.memory.turns = 0, readerTurns; produced {
+		state.memory.turns = producerTurns
+	}
+	return state
+}
+
+// close gives back the decoder and the memory.
+func (s *stream) close() {
+	if s.decoder != nil {
+		s.decoder.release()
+	}
+	if s.state != nil {
+		s.state.memory.release()
+		streamStates.Put(s.state)
+	}
+}
+
+// hold takes the memory for one record, which replaces the one before. It returns false beyond the budget.
+func (s *stream) hold(bytes int) bool {
+	if bytes <= windowBytes {
+		return true
+	}
+	if s.state == nil {
+		s.state = newStreamState(false)
+	}
+	return s.state.memory.grow(&s.state.held, bytes)
 }
 
 // Decompress decompresses arbitrary data, such as client telemetry. It returns an error if the result is
-// longer than most bytes. It needs memory only for the result and one window.
+// longer than most bytes, or than the budget allows.
 func Decompress(codec Codec, data []byte, most int) ([]byte, error) {
 	if codec == NoCompression {
 		if len(data) > most {
@@ -66,7 +102,7 @@ func Decompress(codec Codec, data []byte, most int) ([]byte, error) {
 		}
 		return data, nil
 	}
-	s, err := openStream(codec, data)
+	s, err := openStream(codec, data, false)
 	if err != nil {
 		return nil, err
 	}
@@ -74,8 +110,11 @@ func Decompress(codec Codec, data []byte, most int) ([]byte, error) {
 	var plain []byte
 	for {
 		err := s.more(1)
-		if len(plain)+s.end-s.start > most {
+		switch size := len(plain) + s.end - s.start; {
+		case size > most:
 			return nil, errTooLarge
+		case !s.hold(2 * size): // A slice that grows is there twice for a moment.
+			return nil, errMemory
 		}
 		plain = append(plain, s.window[s.start:s.end]...)
 		s.start = s.end
@@ -88,65 +127,15 @@ func Decompress(codec Codec, data []byte, most int) ([]byte, error) {
 	}
 }
 
-// close gives decoder and window back to their pools.
-func (s *stream) close() {
-	if s.decoder == nil {
-		return
-	}
-	s.decoder.release()
-	if len(s.window) <= largestPooled { // a window that grew for one large record is left to the collector
-		*s.pooled = s.window
-		windows.Put(s.pooled)
-	}
-}
-
-// nextRecord reads the next record, which is valid until the following call.
-func (s *stream) nextRecord(one *raw) error {
-	body, err := s.next()
-	if err != nil {
-		return err
-	}
-	if !one.parse(body) {
-		return errBroken
-	}
-	return nil
-}
-
-// next returns the body of the next record, valid until the following call.
-func (s *stream) next() ([]byte, error) {
-	length, n := varint(s.window[s.start:s.end])
-	for n == 0 {
-		if s.end-s.start >= 5 {
-			return nil, errLength
-		}
-		if err := s.more(s.end - s.start + 1); err != nil {
-			return nil, err
-		}
-		length, n = varint(s.window[s.start:s.end])
-	}
-	if length < minRecord {
-		return nil, errLength
-	}
-	if int(length) > MaxDecompressedBytes {
-		return nil, errTooLarge
-	}
-	if err := s.more(n + int(length)); err != nil {
-		return nil, err
-	}
-	body := s.window[s.start+n : s.start+n+int(length)]
-	s.start += n + int(length)
-	return body, nil
-}
-
-// more makes the window hold at least need bytes. The window doubles only when it is full of data, so a
-// record that lies about its length takes no more memory than it has bytes, twice.
+// more makes the window hold at least need bytes, for which the caller has taken the memory. The window grows
+// only when it is full, so a record that lies about its length costs little.
 func (s *stream) more(need int) error {
 	for s.end-s.start < need {
 		if s.decoder == nil {
 			return errTruncated
 		}
-		if s.end == len(s.window) {
-			s.slideOrGrow()
+		if s.end == len(s.window) || s.start == s.end {
+			s.slideOrGrow(need)
 		}
 		liveness.Advance()
 		n, err := s.decoder.Read(s.window[s.end:])
@@ -164,14 +153,30 @@ func (s *stream) more(need int) error {
 	return nil
 }
 
-// slideOrGrow moves the rest to the front of the window, or doubles a window that is full.
-func (s *stream) slideOrGrow() {
+// slideOrGrow moves the rest to the front of the window, or enlarges a window that is full.
+func (s *stream) slideOrGrow(need int) {
+	const growth = 16
 	to := s.window
-	if s.start == 0 {
-		to = make([]byte, 2*len(s.window))
+	if s.end-s.start == len(to) {
+		to = make([]byte, min(need, growth*len(to)))
 	}
 	s.end = copy(to, s.window[s.start:s.end])
 	s.start, s.window = 0, to
+}
+
+// pass takes the next bytes out of the stream piece by piece, and gives each piece to use unless that is nil.
+func (s *stream) pass(bytes int, use func([]byte)) error {
+	for bytes > 0 {
+		if err := s.more(1); err != nil {
+			return err
+		}
+		n := min(bytes, s.end-s.start)
+		if use != nil {
+			use(s.window[s.start : s.start+n])
+		}
+		s.start, bytes = s.start+n, bytes-n
+	}
+	return nil
 }
 
 // finished returns an error unless everything has been read.
@@ -179,7 +184,7 @@ func (s *stream) finished() error {
 	switch err := s.more(1); {
 	case s.end > s.start:
 		return errLeftOver
-	case s.decoder == nil || s.start == s.end && errors.Is(err, errTruncated):
+	case s.decoder == nil || errors.Is(err, errTruncated):
 		return nil
 	default:
 		return err

@@ -14,12 +14,9 @@ import (
 const (
 	commonWindow = 8 << 20
 	maxWindow    = 128 << 20
-	// largeWindows is how many batches with a window above commonWindow are read at the same time. Further
-	// ones wait for their turn: a client must not be able to use 128 MB with each twenty bytes that it sends.
-	largeWindows = 2
+	// zstdBuffers is the memory of a decoder beside its window.
+	zstdBuffers = 1 << 20
 )
-
-var largeWindowSlots = make(chan struct{}, largeWindows)
 
 // At the highest compression levels clients request such a window even for little data. References cannot
 // reach back further than the data, so a frame is first read with a common window, and again with its own if
@@ -34,11 +31,13 @@ const (
 type zstdDecoder struct {
 	*zstd.Decoder
 	source bytes.Reader
+	memory *allowance
 	large  bool
 
-	frame []byte       // set while the frame is tried with a reduced window
-	read  int64        // decompressed bytes returned so far
-	wide  *zstdDecoder // reads it again with a large window; nil: not in use
+	window uint64       // that the frame asks for
+	frame  []byte       // set while the frame is tried with a reduced window
+	read   int64        // decompressed bytes returned so far
+	wide   *zstdDecoder // reads it again with a large window; nil: not in use
 }
 
 var zstds = channelPool{sync.Pool{New: func() any { return newZstd(commonWindow) }}}
@@ -57,14 +56,24 @@ func newZstd(window uint64) *zstdDecoder {
 
 // openZstd takes the window size from the first frame. Producers write one frame; a later one with a larger
 // window is refused by the decoder.
-func openZstd(data []byte) (decoder, error) {
+func openZstd(data []byte, memory *allowance) (decoder, error) {
 	var header zstd.Header
-	large := header.Decode(data) == nil && header.WindowSize > commonWindow
-	if large && (header.SingleSegment || header.WindowSize > maxWindow) {
-		return openLargeZstd(data)
+	decoded := header.Decode(data) == nil
+	if header.SingleSegment {
+		header.WindowSize = header.FrameContentSize
+	}
+	large := decoded && header.WindowSize > commonWindow
+	switch {
+	case large && header.WindowSize > maxWindow:
+		return nil, zstd.ErrWindowSizeExceeded
+	case large && header.SingleSegment:
+		return openLargeZstd(data, header.WindowSize, memory)
+	case !memory.take(commonWindow + zstdBuffers):
+		return nil, errMemory
 	}
 	d := zstds.Get().(*zstdDecoder)
 	d.source.Reset(data)
+	d.memory, d.window = memory, header.WindowSize
 	source := io.Reader(&d.source)
 	if large {
 		start := bytes.Clone(data[:atWindow+1])
@@ -75,10 +84,12 @@ func openZstd(data []byte) (decoder, error) {
 	return d.begin(source)
 }
 
-// openLargeZstd opens a decoder for maxWindow. It blocks while largeWindows such decoders are in use.
-func openLargeZstd(data []byte) (*zstdDecoder, error) {
-	largeWindowSlots <- struct{}{}
-	d := newZstd(maxWindow)
+// openLargeZstd opens a decoder for a window above commonWindow.
+func openLargeZstd(data []byte, window uint64, memory *allowance) (*zstdDecoder, error) {
+	if !memory.take(int(window) + zstdBuffers) {
+		return nil, errMemory
+	}
+	d := newZstd(window)
 	d.large = true
 	d.source.Reset(data)
 	return d.begin(&d.source)
@@ -102,7 +113,7 @@ func (d *zstdDecoder) Read(to []byte) (int, error) {
 	if n > 0 || err == nil || err == io.EOF || d.frame == nil {
 		return n, err
 	}
-	if d.wide, err = openLargeZstd(d.frame); err != nil {
+	if d.wide, err = openLargeZstd(d.frame, d.window, d.memory); err != nil {
 		return 0, err
 	}
 	if _, err := io.CopyN(io.Discard, d.wide, d.read); err != nil {
@@ -119,7 +130,6 @@ func (d *zstdDecoder) release() {
 	d.frame, d.wide = nil, nil
 	if d.large {
 		d.Close()
-		<-largeWindowSlots
 		return
 	}
 	if err := d.Reset(nil); err == nil {

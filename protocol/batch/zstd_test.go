@@ -30,7 +30,8 @@ func TestALargeWindowTakesMemoryOnlyWhereItIsNeeded(t *testing.T) {
 		must(err)
 		mustWrite(w.Write(c.data))
 		must(w.Close())
-		d, err := openZstd(frame.Bytes())
+		memory := allowance{turns: readerTurns}
+		d, err := openZstd(frame.Bytes(), &memory)
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
@@ -38,12 +39,13 @@ func TestALargeWindowTakesMemoryOnlyWhereItIsNeeded(t *testing.T) {
 		if err != nil || !bytes.Equal(got, c.data) {
 			t.Errorf("%s: got %d bytes, %v; want %d", c.name, len(got), err, len(c.data))
 		}
-		if wide := len(largeWindowSlots) > 0; wide != c.wide {
+		if wide := memory.large; wide != c.wide {
 			t.Errorf("%s in %d bytes: a large window was taken: %v", c.name, frame.Len(), wide)
 		}
 		d.release()
+		memory.release()
 	}
-	if len(largeWindowSlots) > 0 {
+	if len(largeTurn) > 0 {
 		t.Error("a turn was not given back")
 	}
 }

@@ -77,7 +77,7 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 		if h.MaxTimestamp < ms || h.LastOffset < sp.view.start {
 			return true, nil
 		}
-		err := sp.records(r, h, at, func(record batch.Record) bool {
+		err := sp.records(r, h, at, func(record *batch.Record) bool {
 			found = record.Timestamp >= ms
 			result = recordAt{record.Offset, record.Timestamp, h.LeaderEpoch}
 			return !found
@@ -88,9 +88,9 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 	return result, found, err
 }
 
-// records calls fn for the records of a batch from the log start on.
+// records calls fn for the records of a batch from the log start on, without their contents.
 func (sp *span) records(
-	r *format.Scanner, h *batch.Header, at SegmentPosition, fn func(batch.Record) bool,
+	r *format.Scanner, h *batch.Header, at SegmentPosition, fn func(*batch.Record) bool,
 ) error {
 	if r.Unreadable != nil {
 		return r.Unreadable
@@ -99,7 +99,7 @@ func (sp *span) records(
 	if data == nil {
 		return err
 	}
-	err = data.Records(func(record batch.Record) bool {
+	err = data.Read(0, func(record *batch.Record) bool {
 		return record.Offset < sp.view.start || fn(record)
 	})
 	if err != nil {
@@ -183,7 +183,7 @@ func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordA
 			if h.LastOffset < from || h.MaxTimestamp <= best.timestamp {
 				return true, nil
 			}
-			err := sp.records(r, h, at, func(record batch.Record) bool {
+			err := sp.records(r, h, at, func(record *batch.Record) bool {
 				if record.Timestamp > best.timestamp {
 					best = recordAt{record.Offset, record.Timestamp, h.LeaderEpoch}
 				}

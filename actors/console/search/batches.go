@@ -39,11 +39,11 @@ func (s *step) scanBatches(
 			return next, err // the response may end in the middle of a batch
 		}
 		if !o.aborted.Hides(b) {
-			err = b.Records(func(record batch.Record) bool {
-				if int64(record.Offset) >= floor {
-					more = yield(o.fill(&record))
+			err = b.Read(batch.Any, func(record *batch.Record) bool {
+				if s.omitted = record.Omitted; int64(record.Offset) >= floor {
+					more = yield(o.fill(record))
 				}
-				o.scanned += len(record.Key) + len(record.Value) + recordBytes
+				o.scanned += len(record.Key) + len(record.Value) + record.Omitted + recordBytes
 				if o.scanned >= openBytes {
 					o.scanned = 0
 					s.cpuThrottle.maybePause()

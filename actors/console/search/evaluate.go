@@ -31,6 +31,10 @@ func CompileExpressions(query *Query, pause func()) (*jq.Program, error) {
 // examine returns the Hit for a record that passes the filter and the condition. It adds one to unevaluated
 // if the condition has failed, and stores that count in the Hit.
 func (s *step) examine(record *kgo.Record, unevaluated *int64) (hit Hit, matches bool) {
+	if s.omitted > 0 && (s.program != nil || !s.query.Filter.Any()) {
+		s.noteUnevaluated(record, unevaluated, errOmitted)
+		return hit, false
+	}
 	if !s.matches(record) {
 		return hit, false
 	}
@@ -42,21 +46,28 @@ func (s *step) examine(record *kgo.Record, unevaluated *int64) (hit Hit, matches
 		matches, cells, err = s.program.Evaluate(record, key, value)
 		s.cpuThrottle.maybePause()
 		if err != nil {
-			*unevaluated++
-			if s.unevaluated == nil {
-				s.unevaluated = &Undecoded{Partition: record.Partition, Offset: record.Offset, Problem: problemOf(err)}
-			}
+			s.noteUnevaluated(record, unevaluated, err)
 		}
 		if !matches {
 			return hit, false
 		}
 	}
 	hit = s.keep(record)
-	hit.Unevaluated = *unevaluated
+	if hit.Unevaluated = *unevaluated; s.omitted > 0 {
+		hit.Value, hit.Short = Bytes{Data: []byte{}, Size: s.omitted}, true
+	}
 	for _, cell := range cells {
 		hit.Cells = append(hit.Cells, s.keepCell(cell))
 	}
 	return hit, true
+}
+
+var errOmitted = errors.New("the record is too large for the memory of this node")
+
+func (s *step) noteUnevaluated(record *kgo.Record, count *int64, cause error) {
+	if *count++; s.unevaluated == nil {
+		s.unevaluated = &Undecoded{Partition: record.Partition, Offset: record.Offset, Problem: problemOf(cause)}
+	}
 }
 
 func (s *step) decodeIf(needed bool, field serde.Field) jq.Decoded {

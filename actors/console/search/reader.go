@@ -44,6 +44,7 @@ type step struct {
 	kept        int
 	number      int32
 	buffer      []byte // of the last response
+	omitted     int    // the size of the record at hand, if it is too large to be held
 	undecoded   *Undecoded
 	unevaluated *Undecoded
 }

@@ -79,7 +79,7 @@ func (b *buffer) fill(limit int) (freed int) {
 
 func (b *buffer) decodeBatch(chunk *fetched, one batch.Batch) (size int) {
 	next := positionAfter(one)
-	one, err := kafkaclient.Verify(one)
+	one, err := one.Verified()
 	if err == nil && !chunk.aborted.Hides(one) {
 		b.decoded, size, err = kafkaclient.AppendRecords(b.decoded, one, chunk.from.offset)
 	}

@@ -70,7 +70,7 @@ func decode(data []byte, records []*acquired) (failure error) {
 			return cmp.Or(failure, err, fmt.Errorf("the response lacks offset %d", records[0].offset))
 		}
 		data = rest
-		if one, err = kafkaclient.Verify(one); err == nil {
+		if one, err = one.Verified(); err == nil {
 			for damaged && len(records) > 0 && records[0].offset < int64(one.BaseOffset()) {
 				records = records[1:]
 			}

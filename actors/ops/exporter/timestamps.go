@@ -126,7 +126,7 @@ func timeIn(view *partitionlog.View, from protocol.Offset) (since int64, next pr
 		return notKnown, from, fmt.Errorf("read the batch at %d: %w", from, err)
 	}
 	since = upToDate
-	err = batch.Batch(data).Records(func(r batch.Record) bool {
+	err = batch.Batch(data).Read(0, func(r *batch.Record) bool {
 		if r.Offset >= from {
 			since = max(r.Timestamp, notKnown)
 		}

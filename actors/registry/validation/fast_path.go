@@ -57,6 +57,9 @@ func (f *FastPath) Inspect(key, value []byte, headers batch.EncodedHeaders) {
 	}
 }
 
+// Omit implements batch.Inspector.
+func (f *FastPath) Omit() { f.undecided = true }
+
 func (f *FastPath) inspectWithHeaders(cache *idCache, data []byte, all batch.EncodedHeaders, name string) {
 	if !cache.enabled || data == nil || f.undecided {
 		return

@@ -179,18 +179,14 @@ func BenchmarkBegin(b *testing.B) {
 // The supervisor tells an actor that failed at its first message to stop: that is no second failure.
 func TestAnActorThatFailedBeforeItBeganStops(*testing.T) { (&Actor{}).onStopping() }
 
-// TestABatchThatHoldsGigabytesIsNotCompressedAnew: it takes a few kilobytes on its way.
-func TestABatchThatHoldsGigabytesIsNotCompressedAnew(t *testing.T) {
+func TestABatchThatGrowsInAnotherCodecIsRefused(t *testing.T) {
 	config := &partition.Config{MaxMessageBytes: 1 << 20}
-	records := make([]batch.Record, 0, recompressBytes>>20+1)
-	value := make([]byte, 1<<20)
-	for range cap(records) {
-		records = append(records, batch.Record{Value: value})
-	}
-	for count, want := range map[int]protocol.Code{10: protocol.None, len(records): protocol.MessageTooLarge} {
-		small := batch.Build(batch.Options{Codec: batch.Zstd}, records[:count]...)
-		if _, err := recompress(small, batch.Gzip, config); protocol.CodeOf(err) != want {
-			t.Errorf("%d MiB in a batch of %d bytes: got %v, want %v", count, len(small), err, want)
+	small := batch.Build(batch.Options{Codec: batch.Zstd}, batch.Record{Value: make([]byte, 30<<20)})
+	for codec, want := range map[batch.Codec]protocol.Code{
+		batch.Gzip: protocol.None, batch.Snappy: protocol.MessageTooLarge, batch.NoCompression: protocol.MessageTooLarge,
+	} {
+		if _, err := recompress(small, codec, config); protocol.CodeOf(err) != want {
+			t.Errorf("%s: got %v, want %v", codec, err, want)
 		}
 	}
 }

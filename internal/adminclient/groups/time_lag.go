@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -18,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // Bounds of looking up how old records are. Each partition costs a request that brings one batch of records.
@@ -131,16 +131,16 @@ func (c *cluster) measureAge(ctx context.Context, p *Position) error {
 		p.NothingToRead, p.TimeLag = true, new(0.0)
 		return nil
 	}
-	if p.first = record.Offset; record.Timestamp.UnixMilli() < 0 {
+	if p.first = int64(record.Offset); record.Timestamp < 0 {
 		return errors.New("the record has no timestamp")
 	}
-	p.TimeLag = new(max(0, time.Since(record.Timestamp)).Round(time.Millisecond).Seconds())
+	p.TimeLag = new(max(0, time.Since(time.UnixMilli(record.Timestamp))).Round(time.Millisecond).Seconds())
 	return nil
 }
 
 // nextRecord returns the first record from offset to end that is not aborted, or nil. A read_committed
 // consumer never gets aborted records, so it never commits past those at the end of the log.
-func nextRecord(ctx context.Context, reader logreader.Reader, offset, end int64) (*kgo.Record, error) {
+func nextRecord(ctx context.Context, reader logreader.Reader, offset, end int64) (*batch.Record, error) {
 	options := logreader.Options{MaxBytes: logreader.OneBatch, Committed: true}
 	for skips := range maxSkips {
 		if skips > 1 {
@@ -153,10 +153,19 @@ func nextRecord(ctx context.Context, reader logreader.Reader, offset, end int64)
 		} else if err != nil {
 			return nil, err
 		}
-		records, next, err := fetched.Records()
+		var first *batch.Record
+		next, err := fetched.Batches(func(b batch.Batch) (bool, error) {
+			err := b.Read(0, func(r *batch.Record) bool {
+				if int64(r.Offset) >= offset {
+					first = &batch.Record{Offset: r.Offset, Timestamp: r.Timestamp}
+				}
+				return first == nil
+			})
+			return first == nil, err
+		})
 		switch {
-		case len(records) > 0 && records[0].Offset < end:
-			return records[0], nil
+		case first != nil && int64(first.Offset) < end:
+			return first, nil
 		case err != nil || next >= end:
 			return nil, err
 		}

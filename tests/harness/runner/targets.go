@@ -55,6 +55,7 @@ var targets = []target{
 	{name: "seeds", lane: computing, byPackage: true, paths: "tests/seeded"},
 	{name: "mistakes", lane: computing, byPackage: true, paths: "examples/mistakes"},
 	{name: "avro", lane: computing, byPackage: true, paths: "tests/interop/avro"},
+	{name: "frames", lane: computing, byPackage: true, paths: "tests/interop/frames"},
 	{name: "model", lane: computing, paths: "tests/model tests/install.sh raftactor/group tests/seeded/sim"},
 	{name: "mirror-seeds", lane: computing, byPackage: true, paths: "tests/seeded/sim tests/seeded/restore"},
 	{name: "space-seeds", lane: computing, byPackage: true, paths: "tests/seeded/sim"},

@@ -23,6 +23,7 @@ import (
 var fixedLimits = map[string]string{
 	"a record batch, whatever the topic allows":       "actors/config/overlapping_limits.go LargestBatch size",
 	"the records of a batch after decompression":      "protocol/batch/stream.go MaxDecompressedBytes size",
+	"the memory to read one batch or record":          "protocol/batch/memory.go maxBudget size",
 	"idempotent producers that a partition remembers": "storage/partitionlog/config.go defaultMaxProducers number",
 
 	"a request before the SASL login":                "actors/frontend/conn/sasl_authenticator.go maxLoginBytes size",

@@ -31,6 +31,8 @@ const (
 	maxRecords = 1000
 	// overhead is an upper bound on the size of a record without its key, value and headers.
 	overhead = 64
+	// maxRatio is how many times larger than a batch of the DLQ a record may be, if its content is to be copied.
+	maxRatio = 16
 )
 
 // nextBatch returns the next batch of DLQ records and sets the job's end to the source offset after it. If
@@ -43,7 +45,7 @@ func (j *job) nextBatch(now time.Time, copyContent bool, limit int) (batch.Batch
 	var contents map[protocol.Offset]batch.Record
 	if copyContent {
 		var err error
-		if contents, last, err = j.read(last, maxBytes); err != nil {
+		if contents, last, err = j.read(last, maxBytes, maxRatio*limit); err != nil {
 			return nil, err
 		}
 	}
@@ -97,7 +99,7 @@ func (j *job) dlqRecord(offset protocol.Offset, content batch.Record, now time.T
 
 // read reads the job's source records from its next offset through last, up to about maxBytes. It returns
 // them by offset, together with the last offset that the read has covered.
-func (j *job) read(last protocol.Offset, maxBytes int,
+func (j *job) read(last protocol.Offset, maxBytes, maxRecord int,
 ) (map[protocol.Offset]batch.Record, protocol.Offset, error) {
 	contents, view := map[protocol.Offset]batch.Record{}, j.Source.View()
 	if j.next < view.Start() {
@@ -121,16 +123,17 @@ func (j *job) read(last protocol.Offset, maxBytes int,
 		if data, next = rest, b.NextOffset(); b.IsControl() {
 			continue
 		}
-		_ = b.Records(func(r batch.Record) bool { // a broken batch has no contents
-			if r.Offset < j.next || r.Offset > last {
-				return r.Offset < j.next
+		_ = b.Read(maxRecord, func(r *batch.Record) bool { // a broken batch has no contents
+			if r.Offset < j.next || r.Offset > last || r.Omitted > 0 {
+				return r.Offset < last
 			}
-			if size += sizeOf(r); size > maxBytes && len(contents) > 0 {
+			if size += sizeOf(*r); size > maxBytes && len(contents) > 0 {
 				full, last = true, r.Offset-1
 				return false
 			}
-			r.Key, r.Value, r.Headers = slices.Clone(r.Key), slices.Clone(r.Value), cloned(r.Headers)
-			contents[r.Offset] = r
+			contents[r.Offset] = batch.Record{
+				Key: slices.Clone(r.Key), Value: slices.Clone(r.Value), Headers: cloned(r.Headers),
+			}
 			return true
 		})
 	}

@@ -144,7 +144,7 @@ func (r *restore) firstLater(ctx context.Context, source *chunks.Source, from in
 	err := source.Read(ctx, r.Store.prefix.Bucket(), from, func(batches []batch.Batch) (err error) {
 		for i := 0; i < len(batches) && found < 0 && err == nil; i++ {
 			if batches[i].MaxTimestamp() > until {
-				err = batches[i].Records(func(record batch.Record) bool {
+				err = batches[i].Read(0, func(record *batch.Record) bool {
 					if int64(record.Offset) >= from && record.Timestamp > until {
 						found = int64(record.Offset)
 					}
