@@ -195,6 +195,21 @@ func TestLargeRecordsAreHeldOneAtATime(t *testing.T) {
 	readers.Wait()
 }
 
+func TestAProduceTakesNoTurnOfOtherReaders(t *testing.T) {
+	budget()
+	for _, codec := range codecs {
+		others := len(readerTurns)
+		w := rewrite{codec: Gzip, produced: true, keeps: func(int, protocol.Offset) bool {
+			if len(readerTurns) > others {
+				t.Errorf("the recompression from %s would wait for slow readers", codec)
+			}
+			return true
+		}}
+		_, err := w.apply(Build(Options{Codec: codec}, Record{}), nil)
+		must(err)
+	}
+}
+
 func TestFramesThatKafkaRefusesAreRefusedAndStayReadable(t *testing.T) {
 	want := []Record{{Timestamp: NoTimestamp, Value: bytes.Repeat([]byte("x"), 40)}}
 	plain := Build(Options{}, want...)[HeaderSize:]

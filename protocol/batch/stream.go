@@ -33,6 +33,8 @@ type stream struct {
 	total   int // decompressed so far
 	decoder decoder
 	state   *streamState
+
+	produced bool // see openStream
 }
 
 // streamState is the part of a stream that lives on the heap.
@@ -48,12 +50,12 @@ var streamStates = sync.Pool{New: func() any { return new(streamState) }}
 // being produced must have a framing that Kafka's clients can read.
 func openStream(codec Codec, data []byte, produced bool) (stream, error) {
 	if codec == NoCompression {
-		return stream{window: data, end: len(data)}, nil
+		return stream{window: data, end: len(data), produced: produced}, nil
 	}
 	if codec < NoCompression || codec > Zstd {
 		return stream{}, protocol.Errorf(protocol.UnsupportedCompressionType, "unknown compression %d", int8(codec))
 	}
-	s := stream{state: newStreamState(produced)}
+	s := stream{state: newStreamState(produced), produced: produced}
 	d, err := openDecoder(codec, data, produced, &s.state.memory)
 	if err != nil {
 		s.close()
@@ -88,7 +90,7 @@ func (s *stream) hold(bytes int) bool {
 		return true
 	}
 	if s.state == nil {
-		s.state = newStreamState(false)
+		s.state = newStreamState(s.produced)
 	}
 	return s.state.memory.grow(&s.state.held, bytes)
 }
