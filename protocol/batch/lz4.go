@@ -40,6 +40,7 @@ const (
 
 var (
 	errLZ4      = errors.New("the lz4 frame is broken")
+	errLZ4Empty = errors.New("no end mark follows an empty lz4 block")
 	errLZ4Frame = errors.New("it is no lz4 frame with independent blocks, the only kind that Kafka reads")
 )
 
@@ -176,9 +177,13 @@ func (d *lz4Blocks) cutBlock() (block []byte, stored bool, err error) {
 	}
 	head, rest := binary.LittleEndian.Uint32(d.rest), d.rest[4:]
 	size, sumBytes := int(head&^lz4Stored), 0
-	if d.ended = head == 0 || size == 0 && d.produced; d.ended && d.produced && d.flags&lz4ContentSum != 0 ||
+	if d.ended = head == 0; d.ended && d.produced && d.flags&lz4ContentSum != 0 ||
 		!d.ended && d.flags&lz4BlockSums != 0 {
 		sumBytes = 4
+	}
+	// Kafka takes an empty block for the end mark, and other readers go on. All must see the same data.
+	if head == lz4Stored && d.produced && !bytes.HasPrefix(rest[min(sumBytes, len(rest)):], []byte{0, 0, 0, 0}) {
+		return nil, false, errLZ4Empty
 	}
 	if size+sumBytes > len(rest) || size > d.largest {
 		d.ended = false

@@ -3,6 +3,7 @@ package batch
 import (
 	"bytes"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/pierrec/lz4/v4"
@@ -46,6 +47,27 @@ func TestLZ4FramesAreReadAsByTheLibrary(t *testing.T) {
 	}
 	if usual != 6 {
 		t.Errorf("%d kinds of frames were read by our own decoder, want all", usual)
+	}
+}
+
+// Kafka ends a frame at an empty stored block, and the specification of LZ4 does not.
+func TestAnAcceptedLZ4FrameWithAnEmptyBlockIsReadable(t *testing.T) {
+	var frame bytes.Buffer
+	w := lz4.NewWriter(&frame)
+	must(w.Apply(lz4.ChecksumOption(false)))
+	mustWrite(w.Write(Build(Options{}, Record{Value: []byte("v")})[HeaderSize:]))
+	must(w.Close())
+	const emptyBlock, endMark = "\x00\x00\x00\x80", "\x00\x00\x00\x00"
+	blocks := strings.TrimSuffix(frame.String(), endMark)
+	for end, want := range map[string]bool{
+		emptyBlock + endMark: true, emptyBlock: false, emptyBlock + "\x01\x00\x00\x80x" + endMark: false,
+	} {
+		b := withRecords(LZ4, 1, []byte(blocks+end))
+		_, refusal := Rules{Deep: true}.Check(b)
+		err := b.Records(func(Record) bool { return true })
+		if (refusal == nil) != want || (err == nil) != want {
+			t.Errorf("%x: the check gives %v, and reading gives %v", end, refusal, err)
+		}
 	}
 }
 

@@ -57,6 +57,8 @@ func whyStricter(s sample, refusal error) string {
 	switch text := refusal.Error(); {
 	case strings.Contains(text, "has offset delta"):
 		return "refused for its offsets, and not for its frame"
+	case strings.Contains(text, "an empty lz4 block"):
+		return "refused because only Kafka takes an empty block for the end mark"
 	case s.codec == batch.Gzip && (s.change == followed || s.change == flipped && strings.Contains(text, "header")),
 		s.codec == batch.Snappy && (s.change == followed || s.change == twice):
 		if _, err := decompressor.Decompress(s.batch[batch.HeaderSize:], kgo.CompressionCodecType(s.codec)); err != nil {
