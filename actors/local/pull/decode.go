@@ -16,6 +16,14 @@ import (
 // headBytes is the length of a response's size prefix, correlation id and empty tagged fields.
 const headBytes = 4 + 4 + 1
 
+// A reply gets no further record once it has maxDecodedBytes, or Fetch.MaxBytes if that is more, since a few
+// small batches can decompress to gigabytes. Each record and header has a cost beside its contents.
+const (
+	maxDecodedBytes = 32 << 20
+	recordBytes     = 100
+	headerBytes     = 50
+)
+
 // decode decodes a reply and releases it.
 func decode(frame fetch.Frame, query Fetch) Fetched {
 	failed := func(err error) Fetched {
@@ -77,6 +85,8 @@ type reading struct {
 	query   *Fetch
 	got     *Fetched
 	aborted batch.Aborted // empty for read_uncommitted
+	decoded int           // bytes of the records so far
+	isCut   bool          // got.Next is that of a record for which there was no room
 }
 
 func (r *reading) batches(data []byte) error {
@@ -90,7 +100,7 @@ func (r *reading) batches(data []byte) error {
 		}
 		data = rest
 		if !r.aborted.Hides(b) {
-			if err := b.Records(r.take); err != nil {
+			if err := b.Records(r.take); err != nil || r.isCut {
 				return err
 			}
 		}
@@ -103,6 +113,14 @@ func (r *reading) batches(data []byte) error {
 func (r *reading) take(from batch.Record) bool {
 	if int64(from.Offset) < r.query.Offset {
 		return true
+	}
+	if r.isCut = r.decoded >= max(maxDecodedBytes, int(r.query.MaxBytes)); r.isCut {
+		r.got.Next = int64(from.Offset)
+		return false
+	}
+	r.decoded += recordBytes + len(from.Key) + len(from.Value)
+	for _, header := range from.Headers {
+		r.decoded += headerBytes + len(header.Key) + len(header.Value)
 	}
 	r.got.Records = append(r.got.Records, CopyRecord(&from))
 	return true

@@ -72,3 +72,12 @@ func TestAbortedTransactionsInTheOrderOfTheirMarkers(t *testing.T) {
 		t.Errorf("got %v, %v, next %d, want what was not aborted", names, got.Err, got.Next)
 	}
 }
+
+func TestAReplyThatDecompressesToMuchIsCut(t *testing.T) {
+	large := batch.Record{Value: make([]byte, maxDecodedBytes/2)}
+	bomb := batch.Build(batch.Options{Codec: batch.LZ4}, large, large, large)
+	got, _ := read(append(bomb, one(3, "next", -1)...))
+	if got.Err != nil || len(got.Records) != 2 || got.Next != 2 {
+		t.Errorf("got %d records, next %d, %v; want 2 and 2", len(got.Records), got.Next, got.Err)
+	}
+}
