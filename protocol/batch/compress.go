@@ -41,6 +41,8 @@ type encoder struct {
 	pending *[]byte        // the data of the next step
 	begun   bool           // a step was taken
 	stream  io.WriteCloser // the library's writer
+	frameAt int            // where its output begins in out
+	size    int            // of its input
 }
 
 var steps = sync.Pool{New: func() any { return new([]byte) }}
@@ -93,8 +95,9 @@ func (e *encoder) step(data []byte, last bool) {
 		zstdEncoders[zstdSpeed(e.level)].Put(w)
 		return
 	case first:
-		e.stream = e.open()
+		e.stream, e.frameAt = e.open(), len(e.out)
 	}
+	e.size += len(data)
 	_, err := e.stream.Write(data)
 	if must(err); last {
 		e.close()
@@ -142,6 +145,10 @@ func (e *encoder) close() {
 	case *zstd.Encoder:
 		w.Reset(nil) // The pool must not keep a large result alive.
 		zstdEncoders[zstdSpeed(e.level)].Put(w)
+		// Some clients, such as older versions of kafka-python, read a large frame only if it states its size.
+		const atDescriptor, fourByteSize = 4, 2 << 6
+		e.out[e.frameAt+atDescriptor] |= fourByteSize
+		e.out = slices.Insert(e.out, e.frameAt+atWindow+1, binary.LittleEndian.AppendUint32(nil, uint32(e.size))...)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/klauspost/compress/zstd"
 	"github.com/petermattis/goid"
 
 	"github.com/chronik-go/chronik/internal/liveness"
@@ -52,6 +53,10 @@ func TestLargeDataIsCompressedInSteps(t *testing.T) {
 		compressed := compress(codec, 0, data)
 		if watcher.Stop(); !watcher.Advanced() {
 			t.Errorf("%v: the compression has shown no progress", codec)
+		}
+		if header := new(zstd.Header); codec == Zstd &&
+			(header.Decode(compressed) != nil || header.FrameContentSize != uint64(len(data))) {
+			t.Errorf("the frame states %d bytes, want %d", header.FrameContentSize, len(data))
 		}
 		for _, want := range [][]byte{data, data[:100]} {
 			if got, err := Decompress(codec, compressed, len(data)); err != nil || !bytes.Equal(got, want) {

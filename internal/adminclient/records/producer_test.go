@@ -69,10 +69,13 @@ func TestAWriteShowsTheReasonOfTheBroker(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			connect := func(options ...kgo.Opt) *kgo.Client { return b.Client(t, options...) }
+			connect := func(options ...kgo.Opt) *kgo.Client {
+				return b.Client(t, append(options, kgo.ProducerLinger(time.Minute))...)
+			}
 			left := 2
 			_, _, err = records.WriteAll(t.Context(), connect, "orders", func() (*kgo.Record, error) {
 				if left--; left < 0 {
+					time.Sleep(time.Second) // A flush before the metadata has come could send two batches.
 					return nil, io.EOF
 				}
 				return &kgo.Record{Value: []byte("a"), Timestamp: time.Now().Add(-time.Hour)}, nil

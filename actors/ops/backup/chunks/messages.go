@@ -100,7 +100,7 @@ type Load struct {
 	Partition
 	Source *Source
 	Range  manifest.Range
-	Next   int64
+	Next   int64 `json:",omitempty"`
 }
 
 // Response answers a Request.
@@ -130,7 +130,7 @@ type Log struct {
 	Start, Stable int64 // the log start offset and the last stable offset
 	// Untiered is the offset from which on tiered storage does not have the records. Chunks begin there.
 	Untiered int64
-	Fork     int64 // where the records of a restored partition's original end
+	Fork     int64 `json:",omitempty"` // where the records of a restored partition's original end
 	Bytes    int64 // on the local disk
 	Uploads  *manifest.Uploads
 	// See partitionlog.CompactionState for these.
