@@ -130,10 +130,19 @@ func (osFS) Free(name string) (Space, error) {
 	return Space{
 		Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block,
 		Reserved:   max(int64(stat.Bfree)-int64(stat.Bavail), 0) * block,
-		FreeInodes: int64(min(stat.Ffree, math.MaxInt64)), TotalInodes: int64(min(stat.Files, math.MaxInt64)),
+		FreeInodes: int64(min(stat.Ffree, math.MaxInt64)), TotalInodes: totalInodes(&stat),
 		FileSystem: uint64(uint32(stat.Fsid.Val[0]))<<32 | uint64(uint32(stat.Fsid.Val[1])),
 		IsRoot:     isOnRootDevice(name),
 	}, nil
+}
+
+// totalInodes returns 0 for a file system that makes inodes on demand, and reports the number of its files
+// with none free. CephFS does that by way of FUSE or NFS. A local file system that reports this is full.
+func totalInodes(stat *unix.Statfs_t) int64 {
+	if stat.Ffree == 0 && isServed(stat) {
+		return 0
+	}
+	return int64(min(stat.Files, math.MaxInt64))
 }
 
 // isOnRootDevice compares devices, since an overlay may report the Fsid of the file system that also has the

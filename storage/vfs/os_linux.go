@@ -142,6 +142,15 @@ func (f *osFile) Evict() {
 	})
 }
 
+// isServed reports whether the figures of a file system come from a server or a program, of whatever kind.
+func isServed(stat *unix.Statfs_t) bool {
+	switch uint32(stat.Type) {
+	case unix.FUSE_SUPER_MAGIC, unix.NFS_SUPER_MAGIC, unix.V9FS_MAGIC:
+		return true
+	}
+	return false
+}
+
 // blockBytes returns the unit of the counts of blocks, which df uses too. Bsize is the preferred size of a
 // transfer, and on virtiofs and NFS it can be hundreds of times as large.
 func blockBytes(stat *unix.Statfs_t) int64 {

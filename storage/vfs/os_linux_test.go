@@ -13,3 +13,17 @@ func TestBlocksAreCountedInTheUnitOfDf(t *testing.T) {
 		}
 	}
 }
+
+func TestInodesThatAreMadeOnDemandAreNoShortage(t *testing.T) {
+	for stat, isShort := range map[unix.Statfs_t]bool{
+		{Type: unix.FUSE_SUPER_MAGIC, Files: 5000}:          false,
+		{Type: unix.NFS_SUPER_MAGIC, Files: 5000}:           false,
+		{Type: unix.NFS_SUPER_MAGIC, Files: 5000, Ffree: 9}: true,
+		{Type: unix.EXT4_SUPER_MAGIC, Files: 5000}:          true,
+	} {
+		space := Space{FreeInodes: int64(stat.Ffree), TotalInodes: totalInodes(&stat)}
+		if space.HasInodes(10) == isShort {
+			t.Errorf("got %+v for the type %#x, want a shortage: %t", space, stat.Type, isShort)
+		}
+	}
+}

@@ -34,5 +34,8 @@ func (f *osFile) Evict() {}
 func evictsPages(uintptr) bool      { return false }
 func pageInUse(uintptr, int64) bool { return false }
 
+// isServed is false, since the types of file systems have no fixed numbers here.
+func isServed(*unix.Statfs_t) bool { return false }
+
 // blockBytes returns the unit of the counts of blocks.
 func blockBytes(stat *unix.Statfs_t) int64 { return int64(stat.Bsize) }
