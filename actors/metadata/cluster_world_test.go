@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/catchup"
@@ -44,8 +45,9 @@ type cluster struct {
 	calls        map[uint64]openCall
 	lastCall     uint64
 	token        uint64
-	replicas     *kittest.Probe // knows what the replicas have; nil: nobody does
-	first        users.Account  // of the configuration of the nodes that are started next
+	replicas     *kittest.Probe    // knows what the replicas have; nil: nobody does
+	first        users.Account     // of the configuration of the nodes that are started next
+	account      *capacity.Account // likewise
 }
 
 // member is one run of a node.
@@ -127,7 +129,7 @@ func (w *cluster) startOn(id int32, fs *vfs.Mem) *member {
 		FS: fs, Dir: "data/metadata", Raft: m.raft, Current: m.current,
 		Random: rand.NewChaCha8([32]byte{byte(w.rng.Uint32()), byte(w.incarnations)}), Log: logger,
 		Peers: m, Identity: dir, Configured: w.configured, RaftAddress: fmt.Sprintf("localhost:%d", id),
-		Supported: features.Registered(), First: w.first,
+		Supported: features.Registered(), First: w.first, Account: w.account,
 	}
 	if w.replicas != nil {
 		options.Replicas = w.replicas.Address

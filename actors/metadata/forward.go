@@ -3,12 +3,14 @@ package metadata
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -76,6 +78,7 @@ func (a *Actor) forward(c *kit.Context, change *proposal, node int32) {
 	}
 	remaining := max(change.deadline.Sub(c.Now()), time.Millisecond)
 	question.Hops, question.TimeoutMs = change.hops+1, remaining.Milliseconds()
+	question.Stored = change.sendsStored
 	a.attempts.add(change, a.leader.Term, true)
 	replyTo := a.answers.Address(c.Self())
 	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, replyTo, change.token)
@@ -119,6 +122,9 @@ func (a *Actor) onForwardReturned(c *kit.Context, m link.Returned) {
 		a.settle(c, change, nil, errLostLeadership)
 	case outcome.GetNotBegun():
 		a.retry(c, change)
+	case change.isStored && !change.sendsStored && lacksMemory(outcome):
+		change.sendsStored = true
+		a.retry(c, change)
 	case code != protocol.None:
 		a.settle(c, change, nil, &protocol.Error{Code: code, Message: outcome.GetMessage()})
 	default:
@@ -130,6 +136,13 @@ func (a *Actor) onForwardReturned(c *kit.Context, m link.Returned) {
 			a.proposals.wait(change)
 		}
 	}
+}
+
+// lacksMemory reports whether the controller has refused a change for its limits.state_memory. Only then is
+// it told that the change is stored, because an older controller cannot decode a request that says so.
+func lacksMemory(outcome *metadatapb.Outcome) bool {
+	return protocol.Code(outcome.GetCode()) == protocol.PolicyViolation &&
+		strings.Contains(outcome.GetMessage(), capacity.MemorySetting)
 }
 
 // onCallFailed retries or fails a forwarded change that got no response.
@@ -165,6 +178,7 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	change := &proposal{
 		purpose: forPeer, request: request, replyTo: m.ReplyTo, callerToken: m.Token, hops: question.GetHops(),
 		deadline: c.Now().Add(time.Duration(question.GetTimeoutMs()) * time.Millisecond),
+		isStored: question.GetStored(), sendsStored: question.GetStored(),
 	}
 	leader := a.options.Current.Controller()
 	canForward := change.hops < maxHops && a.links.clustered() && leader != NoController &&

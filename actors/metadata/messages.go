@@ -12,6 +12,8 @@ import (
 // controller. It is answered exactly once with Submitted.
 type Submit struct {
 	Request any
+	// IsStored exempts the change from limits.state_memory; see controller.Stored.
+	IsStored bool
 	// Timeout bounds how long the change may take; 0 stands for 30 s. After it the outcome is unknown.
 	Timeout time.Duration
 	ReplyTo kit.Address

@@ -38,6 +38,8 @@ type proposal struct {
 	replyTo     kit.Address // the caller
 	callerToken uint64      // token of the caller
 	hops        uint32      // how often it has been forwarded
+	isStored    bool        // see Submit
+	sendsStored bool        // isStored is forwarded too: see lacksMemory
 	confirming  bool        // awaits a leadership check: see disk_replacement.go
 	checksDisk  bool        // awaits DiskReplacementChecked: see disk_replacement.go
 	attempt     *attempt    // nil unless an answer is due: see unanswered.go

@@ -20,6 +20,7 @@ func (a *Actor) onSubmit(c *kit.Context, m Submit) {
 	}
 	change := &proposal{
 		request: m.Request, deadline: c.Now().Add(timeout), replyTo: m.ReplyTo, callerToken: m.Token,
+		isStored: m.IsStored,
 	}
 	if !a.propose(c, change) {
 		m.ReplyTo.Tell(Submitted{Token: m.Token, Err: errBusy})
@@ -67,6 +68,8 @@ func (a *Actor) send(c *kit.Context, change *proposal) {
 	request := change.request
 	if change.confirming = replaces(request); change.confirming {
 		request = group.Confirm{}
+	} else if change.isStored {
+		request = controller.Stored{Request: request}
 	}
 	a.tellGroup(c, change, request)
 }

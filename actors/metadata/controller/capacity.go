@@ -50,6 +50,10 @@ func (p *Planner) checkCapacity(tail, next *image.Image) error {
 	return nil
 }
 
+// Stored wraps a request whose metadata is stored already, in a backup or in the source of a mirror. The
+// memory of the controller does not refuse it, because a part of the ACLs may allow more than all of them.
+type Stored struct{ Request any }
+
 // usualConfigBytes is the size up to which the configs of a topic are never refused. Operators shorten the
 // retention of a full node with them, and mirrors keep their state there.
 const usualConfigBytes = 4 << 10

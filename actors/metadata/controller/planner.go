@@ -84,6 +84,9 @@ type Plan struct {
 // Plan validates a request against tail, the image that includes all proposed commands. It panics if
 // request is not one of this package's request types.
 func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
+	if stored, is := request.(Stored); is {
+		return p.plan(tail, stored.Request)
+	}
 	plan, err := p.plan(tail, request)
 	if err == nil && plan.Command != nil {
 		err = p.admitMetadata(tail, plan.Next, request)

@@ -10,12 +10,11 @@
 package metadatapb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -112,6 +111,7 @@ type Question struct {
 	//	*Question_SetAutomaticMoves
 	//	*Question_AddReplicas
 	Kind          isQuestion_Kind `protobuf_oneof:"kind"`
+	Stored        bool            `protobuf:"varint,36,opt,name=stored,proto3" json:"stored,omitempty"` // limits.state_memory must not refuse it; only sent after such a refusal
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -408,6 +408,13 @@ func (x *Question) GetAddReplicas() *AddReplicasRequest {
 		}
 	}
 	return nil
+}
+
+func (x *Question) GetStored() bool {
+	if x != nil {
+		return x.Stored
+	}
+	return false
 }
 
 type isQuestion_Kind interface {
@@ -3398,7 +3405,7 @@ var File_chronik_metadata_v1_forward_proto protoreflect.FileDescriptor
 
 const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\n" +
-	"!chronik/metadata/v1/forward.proto\x12\x13chronik.metadata.v1\x1a\"chronik/metadata/v1/metadata.proto\"\xec\x10\n" +
+	"!chronik/metadata/v1/forward.proto\x12\x13chronik.metadata.v1\x1a\"chronik/metadata/v1/metadata.proto\"\x84\x11\n" +
 	"\bQuestion\x12\x12\n" +
 	"\x04hops\x18\x01 \x01(\rR\x04hops\x12\x1d\n" +
 	"\n" +
@@ -3434,7 +3441,8 @@ const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\fcancel_drain\x18\x1b \x01(\x05H\x00R\vcancelDrain\x12R\n" +
 	"\x0fset_maintenance\x18\x1c \x01(\v2'.chronik.metadata.v1.MaintenanceRequestH\x00R\x0esetMaintenance\x120\n" +
 	"\x13set_automatic_moves\x18\x1d \x01(\bH\x00R\x11setAutomaticMoves\x12L\n" +
-	"\fadd_replicas\x18# \x01(\v2'.chronik.metadata.v1.AddReplicasRequestH\x00R\vaddReplicasB\x06\n" +
+	"\fadd_replicas\x18# \x01(\v2'.chronik.metadata.v1.AddReplicasRequestH\x00R\vaddReplicas\x12\x16\n" +
+	"\x06stored\x18$ \x01(\bR\x06storedB\x06\n" +
 	"\x04kindJ\x04\b\v\x10\f\"[\n" +
 	"\x14SeatWitnessesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12-\n" +

@@ -66,7 +66,7 @@ func (n *Node) submit(ctx context.Context, change any) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // A replaced actor does not answer.
 	defer cancel()
 	submitted, err := link.Await[metadata.Submitted](ctx, func(replyTo kit.Address) {
-		n.Env.Metadata.Tell(metadata.Submit{Request: change, ReplyTo: replyTo})
+		n.Env.Metadata.Tell(metadata.Submit{Request: change, IsStored: true, ReplyTo: replyTo})
 	})
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ type Local struct{ *request.Env }
 func (l Local) Submit(change any) steps.Step {
 	return func(c *kit.Context, done steps.Done) {
 		steps.Ask(c, localTimeout+replyMargin, func(replyTo kit.Address) {
-			l.Metadata.Tell(metadata.Submit{Request: change, Timeout: localTimeout, ReplyTo: replyTo})
+			l.Metadata.Tell(metadata.Submit{Request: change, IsStored: true, Timeout: localTimeout, ReplyTo: replyTo})
 		}, func(c *kit.Context, submitted metadata.Submitted, err error) { done(c, cmp.Or(err, submitted.Err)) })
 	}
 }
