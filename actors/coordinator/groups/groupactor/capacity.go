@@ -83,6 +83,36 @@ func (c *core) refuseNewOffsets(r Commit) protocol.Code {
 	return protocol.None
 }
 
+// usualMetadataBytes is the size up to which the metadata of an offset is never refused. It is about what the
+// offset takes itself, and more than Kafka Streams writes.
+const usualMetadataBytes = 256
+
+// refuseLongMetadata returns the code for the offsets of a commit that have a metadataGrowth. It is None if
+// the node has room for that. Otherwise the offsets of a full node could grow to many times its memory.
+func (c *core) refuseLongMetadata(items []CommitItem) protocol.Code {
+	bytes := 0
+	for i := range items {
+		bytes += c.metadataGrowth(&items[i])
+	}
+	if bytes == 0 {
+		return protocol.None
+	}
+	user := capacity.UserOf(c.id)
+	if refusal := c.settings.Account.AdmitGrowth(capacity.Offsets, user, int64(bytes)); refusal != nil {
+		return refusal.Code
+	}
+	return protocol.None
+}
+
+// metadataGrowth returns by how many bytes long metadata exceeds what its offset has.
+func (c *core) metadataGrowth(item *CommitItem) int {
+	if len(item.Metadata) <= usualMetadataBytes {
+		return 0
+	}
+	stored, _ := c.offsets.Get(item.TopicPartition)
+	return max(len(item.Metadata)-len(stored.Metadata), 0)
+}
+
 func (c *core) hasOffset(item *CommitItem) bool {
 	_, known := c.offsets.Get(item.TopicPartition)
 	return known

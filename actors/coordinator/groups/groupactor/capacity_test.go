@@ -1,6 +1,7 @@
 package groupactor
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rs/zerolog"
@@ -28,4 +29,22 @@ func TestAFullNodeTakesNewOffsetsOnlyOfAGroupWithMembers(t *testing.T) {
 	if code := s.core.refuseNewOffsets(unnamed); code != protocol.InvalidCommitOffsetSize {
 		t.Errorf("a commit from outside of the group got %v", code)
 	}
+}
+
+func TestAFullNodeRefusesLongMetadataOnlyWhereItGrows(t *testing.T) {
+	s := newScene(t)
+	expect := func(metadataBytes int, want protocol.Code) {
+		t.Helper()
+		ticket := s.ask(commitOf(7, strings.Repeat("m", metadataBytes)))
+		if got := s.commit(protocol.None)[ticket].result.([]protocol.Code)[0]; got != want {
+			t.Errorf("metadata of %d bytes got %v, want %v", metadataBytes, got, want)
+		}
+	}
+	s.core.settings.MaxMetadataBytes = 4096
+	expect(1000, protocol.None)
+	s.core.settings.Account = capacity.NewAccount(1, 1, zerolog.Nop())
+	expect(4000, protocol.InvalidCommitOffsetSize)
+	expect(1000, protocol.None)
+	expect(0, protocol.None)
+	expect(usualMetadataBytes, protocol.None)
 }

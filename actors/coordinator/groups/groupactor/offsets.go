@@ -21,7 +21,7 @@ func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.
 	}
 	what := change{ticket: t, codes: make([]protocol.Code, len(r.Items)), in: r.Transaction}
 	var list []batch.Record
-	refusal := c.refuseNewOffsets(r)
+	refusal, longRefusal := c.refuseNewOffsets(r), c.refuseLongMetadata(r.Items)
 	for i := range r.Items {
 		item := &r.Items[i]
 		if len(item.Metadata) > c.settings.MaxMetadataBytes {
@@ -37,6 +37,10 @@ func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.
 		}
 		if refusal != protocol.None && !c.hasOffset(item) {
 			what.codes[i] = refusal
+			continue
+		}
+		if longRefusal != protocol.None && c.metadataGrowth(item) > 0 {
+			what.codes[i] = longRefusal
 			continue
 		}
 		stored := item.Offset
