@@ -1,13 +1,19 @@
 package smallnode
 
 import (
+	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/process/hostile/clients"
 )
 
@@ -56,4 +62,53 @@ func TestGroupsOfWideTopicsFitInMemory(t *testing.T) {
 			v.useAsNewClient("early")
 		})
 	}
+}
+
+// A deployment registers twelve schemas at once, each of almost the largest size.
+func TestConcurrentLargeSchemasFitInMemory(t *testing.T) {
+	const registrations, schemaBytes = 12, 1_000_000
+	address, err := node.FreeAddress()
+	must(t, err)
+	v, _ := startSmall(t, t.TempDir(), "CHRONIK_REGISTRY_BIND="+address, "GOGC=")
+	client := &http.Client{Timeout: node.Deadline, Transport: &http.Transport{DisableKeepAlives: true}}
+	var requests sync.WaitGroup
+	for number := range registrations {
+		schema := wideSchema(number, schemaBytes)
+		body, err := json.Marshal(map[string]string{"schemaType": "PROTOBUF", "schema": schema})
+		must(t, err)
+		requests.Go(func() {
+			url := fmt.Sprintf("http://%s/subjects/wide-%d/versions", address, number)
+			response, err := client.Post(url, "application/json", strings.NewReader(string(body)))
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			defer func() { _ = response.Body.Close() }() // It was only read.
+			// On a slow machine, the last ones wait too long for their turn.
+			text, err := io.ReadAll(response.Body)
+			if err != nil || response.StatusCode != http.StatusOK && !strings.Contains(string(text), "is busy") {
+				t.Errorf("got %s %.200s, %v", response.Status, text, err)
+			}
+		})
+	}
+	requests.Wait()
+	// The peak includes the pages of the program's file, which the kernel can take back.
+	peak := v.statusBytes("VmHWM:") - v.statusBytes("RssFile:")
+	if t.Logf("the node has taken %d MiB", peak>>20); peak <= 0 || peak > smallMachine {
+		t.Errorf("want a running node within %d MiB", smallMachine>>20)
+	}
+}
+
+// wideSchema returns a Protobuf schema of at least so many bytes, with as many fields as fit.
+func wideSchema(number, bytes int) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "syntax = \"proto3\"; package p%d;\n", number)
+	for message := 0; text.Len() < bytes; message++ {
+		fmt.Fprintf(&text, "message M%d {", message)
+		for field := 1; field <= 100; field++ {
+			fmt.Fprintf(&text, "int32 f%d=%d;", field, field)
+		}
+		text.WriteString("}\n")
+	}
+	return text.String()
 }
