@@ -112,7 +112,9 @@ func (v *recordCheck) plain(rest []byte) error {
 // compressed walks compressed records.
 func (v *recordCheck) compressed(b Batch) error {
 	s, err := openStream(b.Codec(), b[HeaderSize:], !v.rules.Sparse) // A copy takes what its source has stored.
-	if err != nil {
+	if protocol.CodeOf(err) == protocol.MessageTooLarge {
+		return err
+	} else if err != nil {
 		return protocol.Errorf(protocol.UnknownServerError, "%s", *protocol.MessageOf(err))
 	}
 	defer s.close()
@@ -154,7 +156,9 @@ type codecError struct{ error }
 // UNKNOWN_SERVER_ERROR, which is final for them, and here a message that names the cause.
 func (v *recordCheck) unreadable(err error, where string) error {
 	code := protocol.InvalidRecord
-	if _, ok := errors.AsType[*codecError](err); ok {
+	if cause, ok := errors.AsType[*codecError](err); ok && errors.Is(cause.error, errMemory) {
+		code = protocol.MessageTooLarge
+	} else if ok {
 		code = protocol.UnknownServerError
 	}
 	return protocol.Errorf(code, "%s: %v", where, err)

@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"github.com/golang/snappy"
+	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -167,6 +170,19 @@ func TestNoReaderTakesTheMemoryThatABatchAsksFor(t *testing.T) {
 	}
 	if len(largeTurn) > 0 {
 		t.Error("a turn was not given back")
+	}
+}
+
+func TestACodecThatNeedsMoreThanTheBudgetMakesABatchTooLarge(t *testing.T) {
+	withBudget(t, 2*sharedBytes)
+	plain := Build(Options{}, Record{Value: make([]byte, 2*sharedBytes)})[HeaderSize:]
+	w, err := zstd.NewWriter(nil, zstd.WithSingleSegment(true), zstd.WithEncoderConcurrency(1))
+	must(err)
+	for codec, data := range map[Codec][]byte{Snappy: snappy.Encode(nil, plain), Zstd: w.EncodeAll(plain, nil)} {
+		_, err := Rules{Deep: true}.Check(withRecords(codec, 1, data))
+		if wantCode(err, protocol.MessageTooLarge) != nil || !strings.Contains(err.Error(), "memory.limit") {
+			t.Errorf("%s: got %v, want MESSAGE_TOO_LARGE with the setting", codec, err)
+		}
 	}
 }
 

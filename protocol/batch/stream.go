@@ -59,7 +59,11 @@ func openStream(codec Codec, data []byte, produced bool) (stream, error) {
 	d, err := openDecoder(codec, data, produced, &s.state.memory)
 	if err != nil {
 		s.close()
-		return stream{}, protocol.Errorf(protocol.InvalidRecord, "cannot read %s data: %v", codec, err)
+		code := protocol.InvalidRecord
+		if errors.Is(err, errMemory) {
+			code = protocol.MessageTooLarge
+		}
+		return stream{}, protocol.Errorf(code, "cannot read %s data: %v", codec, err)
 	}
 	s.window, s.decoder = s.state.window[:], d
 	return s, nil

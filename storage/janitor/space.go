@@ -171,7 +171,7 @@ func (e *ShortageError) Error() string {
 	}
 	advice := "delete topics or records, shorten retention, or add space"
 	if e.NeededInodes > 0 {
-		figures += fmt.Sprintf("%d of %d inodes are free, and it takes %d; ",
+		figures += fmt.Sprintf("%d of %d inodes are free, and records are taken again at %d; ",
 			e.FreeInodes, e.TotalInodes, e.NeededInodes)
 		advice = "delete topics with many partitions or segments, or enlarge the file system"
 	}

@@ -118,6 +118,8 @@ func shape(b search.Bytes) bytesShown {
 		data = trimRune(data)
 	}
 	switch {
+	case b.Omitted:
+		s.Kind = "omitted"
 	case b.Data == nil:
 		s.Kind = "null"
 	case b.Size == 0:

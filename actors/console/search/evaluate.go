@@ -54,7 +54,8 @@ func (s *step) examine(record *kgo.Record, unevaluated *int64) (hit Hit, matches
 	}
 	hit = s.keep(record)
 	if hit.Unevaluated = *unevaluated; s.omitted > 0 {
-		hit.Value, hit.Short = Bytes{Data: []byte{}, Size: s.omitted}, true
+		hit.Value = Bytes{Data: []byte{}, Size: s.omitted, Omitted: true}
+		hit.Key.Omitted = record.Key != nil
 	}
 	for _, cell := range cells {
 		hit.Cells = append(hit.Cells, s.keepCell(cell))

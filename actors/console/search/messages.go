@@ -103,6 +103,8 @@ type Header struct {
 type Bytes struct {
 	Data []byte `json:"data"`
 	Size int    `json:"size"` // The length before truncation.
+	// Omitted says that the record is too large for the memory of the node. Size is then that of the record.
+	Omitted bool `json:"omitted,omitempty"`
 
 	// Decoded is set if the node decodes, and Data has a schema but is truncated or needs a record header.
 	Decoded *Decoded `json:"decoded,omitempty"`

@@ -64,6 +64,12 @@ func TestOnlyTheClusterIDIsServedBeforeAuthentication(t *testing.T) {
 	}
 }
 
+func TestASchemaThatTheNodeCannotParseIsRefused(t *testing.T) {
+	h := rest.Handler(rest.Options{Store: registrytest.NewStore(), ParserBytes: 1 << 20})
+	expect(t, send(h, register("s", `"int"`+strings.Repeat(" ", 20_000))), 200, `{"id":1}`)
+	expect(t, send(h, register("s", `"long"`+strings.Repeat(" ", 40_000))), 422, "memory.limit")
+}
+
 func TestLargeRequestsAreRefused(t *testing.T) {
 	h := rest.Handler(rest.Options{Store: registrytest.NewStore(), Limits: schema.Limits{Bytes: 100, Depth: 3, References: 1}})
 	expect(t, send(h, register("s", `"int"`+strings.Repeat(" ", 95))), 200, `{"id":1}`)

@@ -54,8 +54,8 @@ type Options struct {
 	Authenticate func(http.ResponseWriter, *http.Request) (Caller, bool)
 	// Limits apply to new schemas. The zero value means schema.DefaultLimits.
 	Limits schema.Limits
-	// ParserBytes bounds the memory of the schemas that requests are parsing; a larger schema is parsed alone.
-	// Zero means no bound.
+	// ParserBytes bounds the memory of the schemas that requests are parsing; a larger schema is parsed alone,
+	// and a much larger new one is refused. Zero means no bound.
 	ParserBytes int64
 	// Admit may refuse the records of a change that is no deletion. isNew says that they add a schema. If it is
 	// nil, all are admitted.

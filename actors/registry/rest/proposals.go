@@ -25,7 +25,7 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 		err = body.tagEdits.check(c, q.subject)
 	}
 	if err == nil {
-		err = q.reserve(c.ParsingBytes(q.subject, body.Schema, body.References))
+		err = q.reserveForNew(c.ParsingBytes(q.subject, body.Schema, body.References))
 	}
 	if err != nil {
 		return nil, nil, err
@@ -49,6 +49,18 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 		Contract: body.Contract, ID: body.ID, GUID: guid, Version: body.Version, Normalize: q.flag("normalize"),
 		Limits: q.Limits, DefaultLevel: q.Compatibility(), MayRead: q.referenceAuthorizer(),
 	}, nil
+}
+
+// aloneFactor is how many times Options.ParserBytes a new schema may take when it is parsed alone.
+const aloneFactor = 4
+
+// reserveForNew is reserve for a schema of a request, which is refused if the node could not parse it.
+func (q *request) reserveForNew(bytes int64) error {
+	if q.ParserBytes > 0 && bytes/aloneFactor > q.ParserBytes {
+		return catalog.Errorf(catalog.CodeSchemaTooLarge, "Parsing this schema takes about %d MiB, which is too "+
+			"much for this node; raise its memory.limit", bytes>>20)
+	}
+	return q.reserve(bytes)
 }
 
 // referenceAuthorizer returns a check of Read that audits each refused subject only once.

@@ -56,6 +56,7 @@ func TestSmallBatchesWithHugeRecordsFitASmallMachine(t *testing.T) {
 			}
 			for page, want := range map[string]string{
 				"/metrics/kafka":                   "readers",
+				"/records/" + topic + "/0/0":       "too large for the memory",
 				"/groups/readers":                  topic,
 				"/records?last=2&topic=" + topic:   "last",
 				"/records?value=la&topic=" + topic: "too large for the memory",
