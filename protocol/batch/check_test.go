@@ -246,6 +246,22 @@ func TestCheckOfPlainRecordsAllocatesNothing(t *testing.T) {
 	}
 }
 
+func TestCheckOfCompressedRecordsAllocatesNothing(t *testing.T) {
+	if !measured {
+		t.Skip("the race detector allocates too")
+	}
+	for _, codec := range []Codec{Snappy, LZ4} {
+		sent := Build(Options{Codec: codec}, Record{}, Record{Value: make([]byte, 4*windowBytes)})
+		if got := testing.AllocsPerRun(100, func() {
+			if _, err := (Rules{Deep: true}).Check(sent); err != nil {
+				t.Fatal(err)
+			}
+		}); got != 0 {
+			t.Errorf("%s: got %v allocations, want none", codec, got)
+		}
+	}
+}
+
 func BenchmarkCheck(b *testing.B) {
 	records := make([]Record, 160)
 	for i := range records {

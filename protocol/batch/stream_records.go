@@ -64,8 +64,9 @@ func (s *stream) nextHead(one *raw, length int) (left int, err error) {
 // skim accepts the same records as raw.parse, and keeps none of their contents but perhaps the key.
 func (s *stream) skim(one *raw, length int, withKey bool) (err error) {
 	*one = raw{size: length, omitted: true}
-	k := skimmer{stream: s}
-	k.left, k.err = s.nextHead(one, length)
+	k := skimmer{stream: *s} // A pointer would move every stream to the heap.
+	defer func() { *s = k.stream }()
+	k.left, k.err = k.nextHead(one, length)
 	one.key, one.value = k.bytes(withKey), k.bytes(false)
 	headers := k.number()
 	for ; headers > 0 && k.err == nil; headers-- {
@@ -81,7 +82,7 @@ func (s *stream) skim(one *raw, length int, withKey bool) (err error) {
 
 // skimmer reads the fields of one record from a stream. After an error it reads nothing more.
 type skimmer struct {
-	*stream
+	stream
 	left int // bytes of the record
 	err  error
 }

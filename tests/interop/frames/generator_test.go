@@ -81,6 +81,9 @@ func raw(encode func(to, plain []byte) []byte) func([]byte) []byte {
 	return func(plain []byte) []byte { return encode(nil, plain) }
 }
 
+//lint:ignore SA1019 Clients still link this encoder, whose codes Kafka refuses.
+var encodeS2 = s2.EncodeBest
+
 var framings = []framing{
 	{"gzip", batch.Gzip, through(func(out io.Writer) io.WriteCloser { return gzip.NewWriter(out) })},
 	{"gzip with a name", batch.Gzip, through(func(out io.Writer) io.WriteCloser {
@@ -90,8 +93,8 @@ var framings = []framing{
 	})},
 	{"snappy", batch.Snappy, raw(s2.EncodeSnappy)},
 	{"snappy in a stream", batch.Snappy, xerial(s2.EncodeSnappy)},
-	{"s2", batch.Snappy, raw(s2.EncodeBest)},
-	{"s2 in a stream", batch.Snappy, xerial(s2.EncodeBest)},
+	{"s2", batch.Snappy, raw(encodeS2)},
+	{"s2 in a stream", batch.Snappy, xerial(encodeS2)},
 	{"lz4", batch.LZ4, lz4With(lz4.ChecksumOption(false))},
 	{"lz4 with a checksum", batch.LZ4, lz4With()},
 	{"lz4 with block checksums", batch.LZ4, lz4With(lz4.BlockChecksumOption(true))},
