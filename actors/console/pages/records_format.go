@@ -87,7 +87,7 @@ func inFull(b search.Bytes) bytesShown {
 		shown := trimRune(indented[:min(len(indented), maxShownJSON)])
 		return bytesShown{Kind: "JSON", Text: string(shown), Size: b.Size, Cut: len(shown) < len(indented)}
 	}
-	s := shape(search.Bytes{Data: b.Data[:min(len(b.Data), maxShownText)], Size: b.Size})
+	s := shape(search.Bytes{Data: b.Data[:min(len(b.Data), maxShownText)], Size: b.Size, Omitted: b.Omitted})
 	if s.Kind == "bytes" {
 		s.Cut = s.Cut || len(b.Data) > maxShownDump
 		s.Text = hex.Dump(b.Data[:min(len(b.Data), maxShownDump)])

@@ -100,7 +100,8 @@ func startSmall(t *testing.T, data string, env ...string) (v *victim, way string
 		}
 	default:
 		way = byWord
-		options.Env = append(options.Env, fmt.Sprint("CHRONIK_MEMORY_LIMIT=", smallMachine/10*6)) // what it takes by itself
+		// This is what it takes by itself. It comes first, so that a test can replace it.
+		options.Env = append([]string{fmt.Sprint("CHRONIK_MEMORY_LIMIT=", smallMachine/10*6)}, options.Env...)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
 	defer cancel()
