@@ -10,7 +10,8 @@ import (
 
 // Baseline is what the backup of a restore says about a partition. The zero value stands for no backup.
 type Baseline struct {
-	Start protocol.Offset // the log start offset
+	Start  protocol.Offset // the log start offset
+	Writer uint32          // the owner that wrote the backup; it is 0 unless that owner describes the partition
 
 	// Owner and Group wrote the records that the backup itself has, from offset Saved up to SavedEnd. Owner is
 	// 0 if the backup does not cover the partition.
@@ -85,6 +86,21 @@ func (b Baseline) lastAdoption(ids []partitionlog.RemoteID, lists []SegmentList)
 		}
 	}
 	return last
+}
+
+// continued leaves out the segments of earlier owners that the writer of the backup has not adopted. Its
+// partition never had their records, although the backup spans their offsets, which the restore has skipped.
+func (b Baseline) continued(ids []partitionlog.RemoteID, lists []SegmentList) []partitionlog.RemoteID {
+	var adoptions SegmentList
+	for _, list := range lists {
+		if list.Kind == Adopted && list.Owner == b.Writer {
+			adoptions.Owner, adoptions.Segments = b.Writer, append(adoptions.Segments, list.Segments...)
+		}
+	}
+	isAdopted := adoptions.members()
+	return slices.DeleteFunc(ids, func(id partitionlog.RemoteID) bool {
+		return id.Owner < adoptions.Owner && !isAdopted(id)
+	})
 }
 
 // compatible leaves out the segments that may have other records at the offsets of the backup's own: those of

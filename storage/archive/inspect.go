@@ -66,7 +66,7 @@ func Inspect(ctx context.Context, b bucket.Bucket, ownership Ownership,
 			}
 		}
 	}
-	continued, lists := backup.reinstate(slices.Collect(maps.Keys(ids)), lists)
+	continued, lists := backup.reinstate(backup.continued(slices.Collect(maps.Keys(ids)), lists), lists)
 	found, err := in.examineAll(ctx, newestHistory(backup.compatible(continued, lists), lists))
 	for id := range ids {
 		if backup.Owner != 0 && backup.compareWriter(id) > 0 {

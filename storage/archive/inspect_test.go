@@ -76,8 +76,10 @@ func bucketWith(t *testing.T, objects string) bucket.Bucket {
 	return b
 }
 
-func inspect(t *testing.T, b bucket.Bucket) string {
-	found, err := Inspect(t.Context(), b, Ownership{Root: "c", Owner: 3}, origin, Baseline{})
+func inspect(t *testing.T, b bucket.Bucket) string { return inspectFor(t, b, Baseline{}) }
+
+func inspectFor(t *testing.T, b bucket.Bucket, backup Baseline) string {
+	found, err := Inspect(t.Context(), b, Ownership{Root: "c", Owner: 3}, origin, backup)
 	must(t, err)
 	var got []string
 	for _, s := range found.Segments {
@@ -88,6 +90,15 @@ func inspect(t *testing.T, b bucket.Bucket) string {
 		got = append(got, map[bool]string{true: "damaged:", false: "half:"}[u.Damaged]+textOf(u.RemoteID)+suffix)
 	}
 	return strings.Join(got, " ")
+}
+
+func TestABackupOfARestoredClusterLacksTheSegmentsThatItsRestoreLeftOut(t *testing.T) {
+	b := bucketWith(t, "0-10-1-5 10-20-1-5 adopted/2/10/0-10-1-5")
+	for writer, want := range []string{"0-10-1-5 10-20-1-5", "0-10-1-5 10-20-1-5", "0-10-1-5"} {
+		if got := inspectFor(t, b, Baseline{Writer: uint32(writer)}); got != want {
+			t.Errorf("with a backup of owner %d: got %q, want %q", writer, got, want)
+		}
+	}
 }
 
 func TestAnInspectionHasTheReadableSegmentsOfTheNewestHistory(t *testing.T) {

@@ -106,6 +106,11 @@ func (h *history) do(steps ...func()) {
 		step()
 		time.Sleep(propagation)
 		for _, t := range h.model.topics {
+			if h.incarnations[t.id] == nil {
+				t.firstStep = h.step
+			} else {
+				t.firstStep = h.incarnations[t.id].firstStep
+			}
 			t.lastStep, h.incarnations[t.id] = h.step, t
 			h.mostPartitions[t.id] = max(h.mostPartitions[t.id], len(t.partitions))
 		}

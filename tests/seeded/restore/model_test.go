@@ -47,6 +47,7 @@ type topic struct {
 	compacted  bool   // The topic has had the policy compact at some time, so it may lack superseded records.
 	committed  int    // This counts the records of committed transactions.
 	origin     *topic // In a snapshot, this is the topic as the cluster of that backup had it last.
+	firstStep  int    // This is the step of the history that created the topic's id.
 	lastStep   int    // This is the last step of the history after which the topic existed.
 }
 

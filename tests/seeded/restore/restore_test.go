@@ -120,7 +120,9 @@ func (h *history) restoredModel(s *snapshot, report *jobs.Report) model {
 			failf("the topic %s has not come back", name)
 		}
 		hasUploads := func(p partition) bool { return p.uploaded > p.start }
-		wins := live != nil && slices.ContainsFunc(live.partitions, hasUploads) && (was == nil || !older)
+		// An older backup that lacks an even older topic was written after its deletion, which a restore has undone.
+		wins := live != nil && slices.ContainsFunc(live.partitions, hasUploads) &&
+			(!older || was == nil && live.firstStep > s.step)
 		if wins && (got == nil || got.id != live.id) {
 			failf("the live topic %s (%s) has records in the bucket, and has not come back", name, live.id)
 		}

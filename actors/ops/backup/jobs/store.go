@@ -330,6 +330,9 @@ func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.O
 func baselineOf(owner uint32, topic *manifest.Topic, index int32) archive.Baseline {
 	p := topic.Partition(index)
 	b := archive.Baseline{Start: protocol.Offset(p.Start)}
+	if topic != nil && !p.Carried {
+		b.Writer = owner
+	}
 	if p.Records != nil {
 		b.Owner, b.Group = owner, uint32(p.Records.Group)
 		b.Saved, b.SavedEnd = protocol.Offset(p.Records.Start), protocol.Offset(p.Records.End)
