@@ -100,6 +100,17 @@ func (a *Account) HasRoom(r Resource, user string, bytes int64) bool {
 	return a.hasRoom(r, user, bytes)
 }
 
+// IsOverdrawn reports whether what exists has used up half of its room for growth. Owners that can hold their
+// state in less memory, at a cost in time, do so then.
+func (a *Account) IsOverdrawn() bool {
+	if a == nil || a.memory == Unlimited {
+		return false
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.total-a.memory > a.memory/growthPart/2
+}
+
 func (a *Account) hasRoom(r Resource, user string, bytes int64) bool {
 	u := &a.usages[r]
 	reserved := u.Bytes

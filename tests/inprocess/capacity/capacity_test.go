@@ -116,6 +116,31 @@ func TestAFullNodeRefusesMoreAndKeepsWhatItHas(t *testing.T) {
 	})
 }
 
+// A restart packs the groups, which makes room for more of them than fit unpacked.
+func TestIdleGroupsThatAllCommitAgainStayWithinTheLimit(t *testing.T) {
+	const limit = filledBytes
+	withStore(t, limit, store{isWide: true}, func(n *node, _ store) {
+		groups := 0
+		for range 3 {
+			for n.commit(id(groups), "wide", widePartitions, "") == nil && n.commit(id(groups), "wide", 1, "") == nil {
+				groups++
+			}
+			n.restart()
+		}
+		for range 3 {
+			for i := range groups {
+				n.must(n.commit(id(i), "wide", 1, ""))
+				n.must(n.commit(id(i), "wide", 1, ""))
+			}
+			if counted := n.total(); counted > limit*5/4 {
+				n.t.Fatalf("%d bytes of %d groups count towards a limit of %d", counted, groups, limit)
+			}
+		}
+		n.settle()
+		n.must(n.joinConsumer(id(0), []string{"narrow"}, nil))
+	})
+}
+
 func expectWithinFactorOfTwo(t *testing.T, counted, heap int64) {
 	t.Helper()
 	if t.Logf("%d KiB count, and the heap has grown by %d KiB", counted>>10, heap>>10); counted > 2*heap ||
@@ -149,38 +174,40 @@ const widePartitions = 100
 
 func forEachStore(t *testing.T, limit config.Size, test func(*node, store)) {
 	for _, s := range stores {
-		t.Run(s.name, func(t *testing.T) {
-			chroniktest.InVirtualTime(t, func(t *testing.T) {
-				n := &node{t: t}
-				options := []chroniktest.Option{
-					chroniktest.SchemaRegistry(), chroniktest.Topics(1, "narrow"),
-					chroniktest.Configure(func(c *config.Config) {
-						host, _, _ := net.SplitHostPort(c.Registry.Bind)
-						n.metrics = host + ":10001"
-						c.Bind.Metrics, c.Limits.StateMemory, c.LogLevel = n.metrics, limit, "error"
-						if strings.HasPrefix(s.name, "ACL") {
-							c.Access.ACLs, c.Access.SuperUsers = true, "User:ANONYMOUS"
-						}
-					}),
-				}
-				if limit == config.Unlimited {
-					options = append(options, chroniktest.Folder(t.TempDir()))
-				}
-				if s.isWide {
-					options = append(options, chroniktest.Topics(widePartitions, "wide"))
-				}
-				n.broker = chroniktest.Start(t, options...)
-				n.http, n.socket = n.broker.HTTPClient(t), n.dial()
-				n.findCoordinators()
-				if s.isWide {
-					r := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("wide")}}}
-					n.wideID = ask[*kmsg.MetadataResponse](n, r).Topics[0].TopicID
-				}
-				n.settle()
-				test(n, s)
-			})
-		})
+		t.Run(s.name, func(t *testing.T) { withStore(t, limit, s, test) })
 	}
+}
+
+func withStore(t *testing.T, limit config.Size, s store, test func(*node, store)) {
+	chroniktest.InVirtualTime(t, func(t *testing.T) {
+		n := &node{t: t}
+		options := []chroniktest.Option{
+			chroniktest.SchemaRegistry(), chroniktest.Topics(1, "narrow"),
+			chroniktest.Configure(func(c *config.Config) {
+				host, _, _ := net.SplitHostPort(c.Registry.Bind)
+				n.metrics = host + ":10001"
+				c.Bind.Metrics, c.Limits.StateMemory, c.LogLevel = n.metrics, limit, "error"
+				if strings.HasPrefix(s.name, "ACL") {
+					c.Access.ACLs, c.Access.SuperUsers = true, "User:ANONYMOUS"
+				}
+			}),
+		}
+		if limit == config.Unlimited {
+			options = append(options, chroniktest.Folder(t.TempDir()))
+		}
+		if s.isWide {
+			options = append(options, chroniktest.Topics(widePartitions, "wide"))
+		}
+		n.broker = chroniktest.Start(t, options...)
+		n.http, n.socket = n.broker.HTTPClient(t), n.dial()
+		n.findCoordinators()
+		if s.isWide {
+			r := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("wide")}}}
+			n.wideID = ask[*kmsg.MetadataResponse](n, r).Topics[0].TopicID
+		}
+		n.settle()
+		test(n, s)
+	})
 }
 
 func (n *node) findCoordinators() {

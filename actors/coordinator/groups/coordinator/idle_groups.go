@@ -18,6 +18,8 @@ import (
 //	is any other                                       retires, the oldest first, while there are more such
 //	                                                   actors than Options.MaxEmpty
 //
+// While the node's account is overdrawn, only the minEmpty newest of all these actors stay.
+//
 // The coordinator sends Retire, and the group answers with its state. If the coordinator has sent the group
 // anything that may change it in between, it ignores the answer, and a later sweep asks again.
 
@@ -134,8 +136,11 @@ func (a *Actor) maybeSweep(c *kit.Context) {
 	if !a.idle.sweepNow && a.idle.spawned < max(minEmpty, len(a.groups)/4) {
 		return
 	}
-	limit := max(a.options.MaxEmpty, minEmpty)
-	dispensable, regular := a.emptyGroups(c.Now())
+	limit, within := max(a.options.MaxEmpty, minEmpty), regularWithin
+	if a.options.Settings.Account.IsOverdrawn() {
+		limit, within = minEmpty, 0
+	}
+	dispensable, regular := a.emptyGroups(c.Now().Add(-within))
 	for at, handle := range dispensable {
 		if len(dispensable)-at > limit || c.Now().Sub(handle.lastUsed) >= idleAfter {
 			handle.address.Tell(groupactor.Retire{Token: handle.changes})
@@ -162,12 +167,12 @@ func (a *Actor) maybeSweep(c *kit.Context) {
 }
 
 // emptyGroups returns the actors without members that may retire, the oldest first, and counts those that
-// commit regularly.
-func (a *Actor) emptyGroups(now time.Time) (dispensable []*groupHandle, regular int) {
+// commit regularly and have been used since a time.
+func (a *Actor) emptyGroups(since time.Time) (dispensable []*groupHandle, regular int) {
 	for _, handle := range a.inOrder() {
 		switch summary := handle.listing.Load(); {
 		case summary != nil && (summary.Members > 0 || summary.Type == "share"):
-		case handle.commits > 1 && now.Sub(handle.lastUsed) < regularWithin:
+		case handle.commits > 1 && handle.lastUsed.After(since):
 			regular++
 		default:
 			dispensable = append(dispensable, handle)

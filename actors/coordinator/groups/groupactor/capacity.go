@@ -40,8 +40,12 @@ type groupSize struct {
 // take time by the square of the members.
 const maxMeasuredBytes = 2 << 20
 
-// footprint returns the footprint of a group that has an actor.
+// footprint returns the footprint of a group that has an actor. On an overdrawn node it packs the offsets
+// first: those of the idle groups would not all fit unpacked, and their commits must go on working.
 func (c *core) footprint(now time.Time) Footprint {
+	if c.settings.Account.IsOverdrawn() {
+		c.offsets.Pack()
+	}
 	size := &c.size
 	if size.isStale && now.Sub(size.second).Abs() >= time.Second {
 		size.second, size.measured = now, 0
@@ -73,11 +77,16 @@ func (c *core) refuseNewOffsets(r Commit) protocol.Code {
 			bytes += capacity.OffsetBytes + len(items[i].Metadata)
 		}
 	}
+	return c.refuseOffsetBytes(c.settings.Account.Admit, bytes)
+}
+
+// refuseOffsetBytes returns the code with which admit refuses so many more bytes of offsets, or None.
+func (c *core) refuseOffsetBytes(admit func(capacity.Resource, string, int64) *protocol.Error, bytes int,
+) protocol.Code {
 	if bytes == 0 {
 		return protocol.None
 	}
-	user := capacity.UserOf(c.id)
-	if refusal := c.settings.Account.Admit(capacity.Offsets, user, int64(bytes)); refusal != nil {
+	if refusal := admit(capacity.Offsets, capacity.UserOf(c.id), int64(bytes)); refusal != nil {
 		return refusal.Code
 	}
 	return protocol.None
@@ -94,14 +103,7 @@ func (c *core) refuseLongMetadata(items []CommitItem) protocol.Code {
 	for i := range items {
 		bytes += c.metadataGrowth(&items[i])
 	}
-	if bytes == 0 {
-		return protocol.None
-	}
-	user := capacity.UserOf(c.id)
-	if refusal := c.settings.Account.AdmitGrowth(capacity.Offsets, user, int64(bytes)); refusal != nil {
-		return refusal.Code
-	}
-	return protocol.None
+	return c.refuseOffsetBytes(c.settings.Account.AdmitGrowth, bytes)
 }
 
 // metadataGrowth returns by how many bytes long metadata exceeds what its offset has.
