@@ -9,11 +9,11 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Records decodes no further record once it has maxDecodedBytes. A record counts as recordBytes beside its
+// Records decodes no further record once it has maxDecodedBytes. A record counts as RecordBytes beside its
 // contents.
 const (
 	maxDecodedBytes = 32 << 20
-	recordBytes     = 200
+	RecordBytes     = 200
 	headerBytes     = 50
 )
 
@@ -61,7 +61,7 @@ func (f *Fetched) Records() (records []*kgo.Record, next int64, err error) {
 			}
 			slab[0] = f.convert(b, r)
 			records, slab = append(records, &slab[0]), slab[1:]
-			decoded += recordBytes + headerBytes*len(r.Headers)
+			decoded += RecordBytes + headerBytes*len(r.Headers)
 		})
 		if decoded += size; err != nil {
 			records = records[:before]

@@ -113,6 +113,24 @@ func (b Batch) RecordsInPlace(fn func(r *Record)) (int, error) {
 	return len(data), cmp.Or(err, omitted)
 }
 
+// Unpack decompresses the records of a batch for a client library that decodes all of them at once. It also
+// returns the memory that they take then, if a decoded record takes recordBytes beside its contents. The error
+// says if that exceeds the budget. Records that are broken, or of an older format, are left to the library.
+func Unpack(codec Codec, data []byte, recordBytes int) (plain []byte, memory int, err error) {
+	if plain, err = Decompress(codec, data, MaxDecompressedBytes); err != nil {
+		return nil, 0, err
+	}
+	var one raw
+	s, memory := stream{window: plain, end: len(plain)}, len(plain)
+	for s.start < s.end && s.nextRecord(&one, Any, false) == nil {
+		memory += recordBytes + headerBytes*int(one.headerCount)
+	}
+	if memory > budget() {
+		return nil, 0, errMemory
+	}
+	return plain, memory, nil
+}
+
 // decode fills r from one, reusing the slice r.Headers.
 func (b Batch) decode(r *Record, one *raw, omitted bool) {
 	r.Offset = b.BaseOffset() + protocol.Offset(one.offsetDelta)

@@ -2,6 +2,7 @@ package batch
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"testing"
 )
@@ -28,5 +29,20 @@ func TestDecompressReturnsAllOrAnError(t *testing.T) {
 		if got, err := Decompress(codec, packed[:len(packed)/2], len(plain)); err == nil {
 			t.Errorf("%s, cut off: got %d bytes, want an error", codec, len(got))
 		}
+	}
+}
+
+func TestUnpackCountsRecordsAndHeadersAndRefusesTooMany(t *testing.T) {
+	record := func(headers int) []byte {
+		body := append(binary.AppendVarint([]byte{0, 0, 0, 1, 1}, int64(headers)), bytes.Repeat([]byte{0, 1}, headers)...)
+		return append(binary.AppendVarint(nil, int64(len(body))), body...)
+	}
+	two := append(record(3), record(0)...)
+	plain, memory, err := Unpack(Zstd, compress(Zstd, 0, two), 200)
+	if want := len(two) + 2*200 + 3*headerBytes; err != nil || !bytes.Equal(plain, two) || memory != want {
+		t.Errorf("got %x, %d bytes of memory and %v, want %x and %d", plain, memory, err, two, want)
+	}
+	if _, _, err := Unpack(Zstd, compress(Zstd, 0, record(20_000_000)), 200); !errors.Is(err, errMemory) {
+		t.Errorf("20 million headers: got %v, want %v", err, errMemory)
 	}
 }

@@ -142,7 +142,7 @@ func TestAMemberComesBack(t *testing.T) {
 		read := func() {
 			for records := []*kgo.Record(nil); len(records) == 0; {
 				var err error
-				if records, err = newPoller(client, new(source)).poll(ctx, pollTimeout); err == nil {
+				if records, err = (&poller{client: client, source: new(source)}).poll(ctx, pollTimeout); err == nil {
 					err = m.print(client, records, true, out)
 				}
 				if err != nil {

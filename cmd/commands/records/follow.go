@@ -15,11 +15,11 @@ const metadataInterval = 10 * time.Second
 // follow prints the records after the ranges as they arrive, until the command is interrupted. Their times
 // do not matter: the clock of a producer may be behind.
 func (r *Read) follow(s *session.Session, source *source, parts []*partition, out *output) error {
-	client, err := s.Client(append(consuming(), r.isolation(), kgo.ConsumePartitions(offsets(parts)))...)
+	consumer, err := newPoller(s, source, r.isolation(), kgo.ConsumePartitions(offsets(parts)))
 	if err != nil {
 		return err
 	}
-	known, consumer := offsets(parts), newPoller(client, source)
+	known := offsets(parts)
 	for looked := time.Now(); !out.full(); {
 		records, err := consumer.poll(s.Context, metadataInterval)
 		if err != nil {
@@ -35,7 +35,7 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 		}
 		if len(r.Partitions) == 0 && time.Since(looked) >= metadataInterval {
 			looked = time.Now()
-			source.addNew(s.Context, client, known)
+			source.addNew(s.Context, consumer.client, known)
 		}
 	}
 	return nil
@@ -54,13 +54,5 @@ func (s *source) addNew(ctx context.Context, client *kgo.Client, known map[strin
 				client.AddConsumePartitions(map[string]map[int32]kgo.Offset{topic: {number: partitions[number]}})
 			}
 		}
-	}
-}
-
-// consuming bounds what the consumer holds in memory, and has it pass on all errors to a poller.
-func consuming() []kgo.Opt {
-	return []kgo.Opt{
-		kgo.FetchMaxBytes(readAhead / chunksAhead), kgo.FetchMaxPartitionBytes(largestChunk),
-		kgo.MaxConcurrentFetches(chunksAhead), kgo.FetchMaxWait(longPoll), kgo.KeepRetryableFetchErrors(),
 	}
 }

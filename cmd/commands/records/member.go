@@ -67,17 +67,17 @@ func (r *Read) asMember(
 			return err
 		}
 	}
-	client, err := s.Client(append(consuming(), r.isolation(),
+	consumer, err := newPoller(s, source, r.isolation(),
 		kgo.ConsumerGroup(r.Group), kgo.ConsumeTopics(m.topics...), kgo.ConsumeStartOffset(begin),
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.OnPartitionsAssigned(m.given(true)), kgo.OnPartitionsRevoked(m.given(false)),
 		kgo.OnPartitionsLost(m.given(false)),
-	)...)
+	)
 	if err != nil {
 		return err
 	}
+	client := consumer.client
 	defer client.AllowRebalance() // or leaving the group would wait for it
-	consumer := newPoller(client, source)
 	for last := time.Now(); !out.full(); client.AllowRebalance() {
 		records, err := consumer.poll(s.Context, pollTimeout)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/retriable"
 )
@@ -16,16 +17,24 @@ import (
 // poller polls a consumer, and gives up on a partition that stays unreadable. By itself the consumer would
 // retry for ever and say nothing.
 type poller struct {
-	client  *kgo.Client
-	source  *source
-	failing map[topicPartition]failures
+	client       *kgo.Client
+	source       *source
+	failing      map[topicPartition]failures
+	decompressor decompressor
 }
 
 // failures has the times of the first and the last of a partition's consecutive errors.
 type failures struct{ first, last time.Time }
 
-func newPoller(client *kgo.Client, source *source) *poller {
-	return &poller{client: client, source: source, failing: map[topicPartition]failures{}}
+// newPoller starts a consumer that holds little in memory, and that passes all errors on to the poller.
+func newPoller(s *session.Session, source *source, options ...kgo.Opt) (p *poller, err error) {
+	p = &poller{source: source, failing: map[topicPartition]failures{}}
+	p.client, err = s.Client(append(options,
+		kgo.FetchMaxBytes(readAhead/chunksAhead), kgo.FetchMaxPartitionBytes(largestChunk),
+		kgo.MaxConcurrentFetches(chunksAhead), kgo.FetchMaxWait(longPoll), kgo.KeepRetryableFetchErrors(),
+		kgo.WithDecompressor(&p.decompressor),
+	)...)
+	return p, err
 }
 
 // poll waits up to most for records. It ignores the errors from which the consumer recovers.
@@ -33,6 +42,7 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 	waiting, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
 	fetched := p.client.PollFetches(waiting)
+	p.decompressor.unpolled.Store(0)
 	fetched.EachPartition(func(part kgo.FetchTopicPartition) {
 		if len(part.Records) > 0 {
 			delete(p.failing, topicPartition{part.Topic, part.Partition})
@@ -42,6 +52,7 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 	for _, problem := range fetched.Errors() {
 		switch loss, isLoss := errors.AsType[*kgo.ErrDataLoss](problem.Err); {
 		case waiting.Err() != nil && errors.Is(problem.Err, waiting.Err()), rejoins(problem.Err):
+		case errors.Is(problem.Err, errUnpolled):
 		case isLoss: // The consumer goes on where the records are lost. A group that stopped would never advance.
 			p.source.noteLoss(loss)
 		case !kerr.IsRetriable(problem.Err):
