@@ -203,6 +203,9 @@ func (r *restore) addSegments(v *inventory) {
 	}
 	for _, gone := range without(v.expectedSegments(), union(v.segments, explained)) {
 		promised := !r.whole || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone)
+		if r.report.State == Verified && r.opts.Backup != "" && v.topic.was == nil {
+			continue // The topic is newer than the backup, and a trim may have come before the upload.
+		}
 		if promised && !v.followsKeptSegments(gone) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
 		}
