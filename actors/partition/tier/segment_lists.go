@@ -33,8 +33,9 @@ func (s *partitionCleanup) recordAdoption(ctx context.Context) error {
 	earlier := func(object archive.SegmentObject) bool { return object.ID.Owner < s.ownership.Owner }
 	missing := !s.inventory.HasAdoption() && slices.ContainsFunc(s.inventory.Objects, earlier)
 	for _, segment := range remote.Segments {
-		if segment.End <= remote.AdoptedEnd {
-			list.Segments = append(list.Segments, segment.RemoteID)
+		// A cluster that has taken its bucket back has segments of its former number, and has adopted none.
+		if segment.End <= remote.AdoptedEnd || segment.Owner < s.ownership.Owner {
+			list.Segments, list.End = append(list.Segments, segment.RemoteID), max(list.End, segment.End)
 			missing = missing || !s.inventory.IsAdopted(segment.RemoteID)
 		}
 	}

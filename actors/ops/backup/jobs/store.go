@@ -330,7 +330,7 @@ func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.O
 func baselineOf(owner uint32, topic *manifest.Topic, index int32) archive.Baseline {
 	p := topic.Partition(index)
 	b := archive.Baseline{Start: protocol.Offset(p.Start)}
-	if topic != nil && !p.Carried {
+	if topic != nil && (!p.Carried || p.Records != nil) { // Records are carried only within one cluster.
 		b.Writer = owner
 	}
 	if p.Records != nil {
