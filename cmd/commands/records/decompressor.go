@@ -11,7 +11,7 @@ import (
 )
 
 // maxUnpolledBytes is the memory of decompressed records from which a consumer unpacks no further batch.
-const maxUnpolledBytes = 128 << 20
+const maxUnpolledBytes = 256 << 20
 
 // errUnpolled ends the decoding of a fetch early. The consumer fetches the remaining batches again.
 var errUnpolled = errors.New("the records that are not printed yet take too much memory")

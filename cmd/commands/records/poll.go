@@ -21,6 +21,7 @@ type poller struct {
 	source       *source
 	failing      map[topicPartition]failures
 	decompressor decompressor
+	paused       map[string][]int32 // see takeTurns
 }
 
 // failures has the times of the first and the last of a partition's consecutive errors.
@@ -33,6 +34,9 @@ func newPoller(s *session.Session, source *source, options ...kgo.Opt) (p *polle
 		kgo.FetchMaxBytes(readAhead/chunksAhead), kgo.FetchMaxPartitionBytes(largestChunk),
 		kgo.MaxConcurrentFetches(chunksAhead), kgo.FetchMaxWait(longPoll), kgo.KeepRetryableFetchErrors(),
 		kgo.WithDecompressor(&p.decompressor),
+		// The consumer backs off after errUnpolled as after any error, by default for up to five seconds.
+		kgo.RetryBackoffFn(func(int) time.Duration { return retryBackoff }),
+		kgo.RequestRetries(int(retryTimeout/retryBackoff)),
 	)...)
 	return p, err
 }
@@ -43,6 +47,7 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 	defer cancel()
 	fetched := p.client.PollFetches(waiting)
 	p.decompressor.unpolled.Store(0)
+	p.takeTurns(fetched)
 	fetched.EachPartition(func(part kgo.FetchTopicPartition) {
 		if len(part.Records) > 0 {
 			delete(p.failing, topicPartition{part.Topic, part.Partition})
@@ -67,6 +72,25 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 		return nil, backoff.Sleep(ctx, retryBackoff)
 	}
 	return fetched.Records(), ctx.Err()
+}
+
+// takeTurns pauses the partitions that have delivered records while others got no memory for theirs.
+// Otherwise the first partition of each fetch could take all of it for ever.
+func (p *poller) takeTurns(fetched kgo.Fetches) {
+	served, isStarved := map[string][]int32{}, false
+	fetched.EachPartition(func(part kgo.FetchTopicPartition) {
+		if len(part.Records) > 0 {
+			served[part.Topic] = append(served[part.Topic], part.Partition)
+		} else if errors.Is(part.Err, errUnpolled) {
+			isStarved = true
+		}
+	})
+	if isStarved {
+		p.paused = p.client.PauseFetchPartitions(served)
+	} else if len(p.paused) > 0 {
+		p.client.ResumeFetchPartitions(p.paused)
+		p.paused = nil
+	}
 }
 
 // persists notes a retriable error, and reports whether its partition has been unreadable for too long. A
