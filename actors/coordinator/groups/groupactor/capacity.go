@@ -33,7 +33,8 @@ type groupSize struct {
 	bytes    int64 // as last measured, plus the estimates of the requests since
 	isStale  bool  // The group may have changed since it was measured.
 	second   time.Time
-	measured int64 // bytes that were measured in that second
+	measured int64     // bytes that were measured in that second
+	packed   time.Time // Each commit unpacks the offsets, so they are packed at most once a second.
 }
 
 // maxMeasuredBytes ends the measurements of a group for the rest of a second. Otherwise a rebalance would
@@ -43,10 +44,11 @@ const maxMeasuredBytes = 2 << 20
 // footprint returns the footprint of a group that has an actor. On an overdrawn node it packs the offsets
 // first: those of the idle groups would not all fit unpacked, and their commits must go on working.
 func (c *core) footprint(now time.Time) Footprint {
-	if c.settings.Account.IsOverdrawn() {
-		c.offsets.Pack()
-	}
 	size := &c.size
+	if now.Sub(size.packed).Abs() >= time.Second && c.settings.Account.IsOverdrawn() {
+		c.offsets.Pack()
+		size.packed = now
+	}
 	if size.isStale && now.Sub(size.second).Abs() >= time.Second {
 		size.second, size.measured = now, 0
 	}
