@@ -2,7 +2,6 @@ package chroniktest
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -162,7 +161,7 @@ func (f *feed) send(leader *node, batch broker.Produce) (_ *node, err error) {
 	switch err = cmp.Or(err, produced.Err); {
 	case err == nil:
 		return leader, nil
-	case kafkaclient.Retriable(err) || errors.Is(err, kit.ErrStopped):
+	case kafkaclient.Retriable(err) || kit.IsGone(err):
 		return nil, err
 	}
 	return nil, finalError{err}

@@ -159,7 +159,7 @@ func (c *chaos) verifyAnswer(request string, answer group.Proposed, where map[st
 	c.t.Helper()
 	number, applied := where[request]
 	var notLeader group.ErrNotLeader
-	unknown := errors.Is(answer.Err, group.ErrLostLeadership)
+	unknown := errors.Is(answer.Err, group.ErrLostLeadership) || errors.Is(answer.Err, kit.ErrOutcomeUnknown)
 	refused := !unknown && (errors.Is(answer.Err, kit.ErrStopped) || errors.As(answer.Err, &notLeader))
 	switch {
 	case strings.HasPrefix(request, "wait"):

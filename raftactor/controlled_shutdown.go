@@ -30,7 +30,7 @@ func (h *host) resign(c *kit.Context, m Resign) {
 		h.controlledShutdown = &controlledShutdown{deadline: c.Now().Add(m.Within)}
 		for _, u := range kit.InOrder(h.units) {
 			if u.state == Running {
-				u.tell(group.Resign{})
+				u.address.Tell(group.Resign{})
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func (h *host) checkShutdown(c *kit.Context) {
 		}
 	}
 	if left > 0 && c.Now().Before(h.controlledShutdown.deadline) {
-		h.timers.After(c, shutdownCheckEvery, checkShutdown{})
+		c.After(shutdownCheckEvery, checkShutdown{})
 		return
 	}
 	for _, m := range h.controlledShutdown.requests {
@@ -69,7 +69,7 @@ func (h *host) failShutdownRequests(failed any) {
 	refused, _ := failed.(Resign)
 	for _, m := range h.controlledShutdown.requests {
 		if m.Token != refused.Token || !m.ReplyTo.Equal(refused.ReplyTo) {
-			m.Refuse(kit.ErrStopped)
+			m.Refuse(kit.ErrOutcomeUnknown)
 		}
 	}
 }

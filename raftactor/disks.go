@@ -26,7 +26,7 @@ type Disk interface {
 // ErrDiskFailed is in Stopped.Err if the WAL cannot forget a group because its disk has failed.
 var ErrDiskFailed = errors.New("its disk has failed")
 
-// DisksChanged makes the host look at the disks of its units now, and not at its next resync.
+// DisksChanged makes the host look at the disks of its units now, and not at its next review.
 type DisksChanged struct{}
 
 // diskState is the condition of a Disk. The numbers go over the wire.
@@ -112,11 +112,11 @@ func (h *host) followDisk(c *kit.Context, u *unit) {
 		h.awaitDisk(c, u)
 	case u.state == Running:
 		now := h.config.Lost.get(u.key()).condition
-		if now == onProbation { // The next resync sets that again if the disk is not the reason.
+		if now == onProbation { // The next review sets that again if the disk is not the reason.
 			now = healthy
 		}
 		h.publishCondition(u, now)
-		u.tell(group.HealthChanged{})
+		u.address.Tell(group.HealthChanged{})
 	case u.awaitsDisk && u.gone:
 		h.spawn(c, u)
 	}

@@ -20,7 +20,7 @@
 //	Receives  Start, Stop, Describe, Subscribe, SetPeers, Resign (anybody), Deliver, server.Bound,
 //	          link.Greeted, link.Noticed (server), link.Up, link.Down, link.Refused (links), group.Awake,
 //	          group.Reopen (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild,
-//	          restartNetworkChild, checkShutdown, tick, resync.Tick (itself), health.Changed (the monitor),
+//	          restartNetworkChild, checkShutdown, tick, review (itself), health.Changed (the monitor),
 //	          DisksChanged (the owner of the disks)
 //	Sends     Started, Stopped, Described, Resigned (callers), Offline (Spec.Events), group.Step, group.Tick,
 //	          Online (Spec.Events), group.HealthChanged, group.Check, group.ReplicaBack, group.Repair,

@@ -10,7 +10,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/applier"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -125,7 +124,7 @@ func (h *host) scheduleRebuild(c *kit.Context, u *unit) {
 		h.takeOffline(c, u)
 	}
 	u.describe(c.Log().Warn()).Err(u.cause).Dur("wait", wait).Msg("raft group failed; restarting it")
-	h.timers.After(c, wait, rebuild{u.spec.Group, u.incarnation})
+	c.After(wait, rebuild{u.spec.Group, u.incarnation})
 }
 
 func (h *host) rebuild(c *kit.Context, m rebuild) {
@@ -151,7 +150,7 @@ func (h *host) takeOffline(c *kit.Context, u *unit) {
 	}
 }
 
-// reviewFailures advances a unit that has failed by one resync, and returns its condition.
+// reviewFailures advances a unit that has failed by one review, and returns its condition.
 func (h *host) reviewFailures(c *kit.Context, u *unit) condition {
 	switch f, offline := u.failures, u.isOffline(); {
 	case u.state == Failed && !offline && u.ticks > 1: // Its applier does not end.
@@ -169,9 +168,9 @@ func (h *host) reviewFailures(c *kit.Context, u *unit) condition {
 		u.describe(h.sampled.Info()).Dur("probation", f.probation).Msg("raft group is online again")
 		return onProbation
 	case f.remaining > 0:
-		f.remaining -= resync.Period
+		f.remaining -= reviewInterval
 		return onProbation
-	case u.state == Running && time.Duration(u.ticks)*resync.Period > forgetAfter:
+	case u.state == Running && time.Duration(u.ticks)*reviewInterval > forgetAfter:
 		u.failures = nil
 	}
 	return healthy

@@ -86,7 +86,7 @@ func (s *sequence) Prepare(any) applier.Prepared {
 	return applier.Prepared{Data: []byte{s.next - 1}}
 }
 
-func TestUnitRecoversFromHangsAndLostMessages(t *testing.T) {
+func TestUnitRecoversFromHangsAndFailures(t *testing.T) {
 	const core, machine = "raft/group-g", "raft/group-g/applier"
 	for _, fault := range []kit.Fault{
 		{Path: core, Do: kit.Stall},
@@ -94,7 +94,6 @@ func TestUnitRecoversFromHangsAndLostMessages(t *testing.T) {
 		{Path: machine, Do: kit.Stall, For: 7 * time.Second},
 		{Path: core, Do: kit.Drop},
 		{Path: machine, Do: kit.Drop},
-		{Path: "wal", Message: "walactor.Load", Do: kit.Drop},
 	} {
 		for fault.Nth = 1; fault.Nth < 12; fault.Nth++ {
 			synctest.Test(t, func(t *testing.T) {

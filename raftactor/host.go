@@ -17,7 +17,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -106,7 +105,6 @@ type host struct {
 	olderCopy          *link.Refused       // a peer has shown that the data directory is an older copy
 	controlledShutdown *controlledShutdown // nil until the first Resign
 
-	timers     resync.Timers
 	view       *health.View // the last one of which the groups were told
 	emptyLists int          // lists of failed replicas that were sent since the last one with an entry
 
@@ -145,12 +143,11 @@ func newHost(config Config) *host {
 
 // Receive implements kit.Actor.
 func (h *host) Receive(c *kit.Context) {
-	h.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		h.open(c)
-	case resync.Tick:
-		h.resync(c)
+	case review:
+		h.onReview(c)
 	case Start:
 		h.start(c, m)
 	case Stop:
@@ -174,7 +171,7 @@ func (h *host) Receive(c *kit.Context) {
 	case checkShutdown:
 		h.checkShutdown(c)
 	case server.Bound:
-		h.network.binds.Drain(c, h.onBound)
+		h.onBound(c, m)
 	case link.Greeted:
 		h.onGreeted(c, m)
 	case link.Noticed:
@@ -255,7 +252,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 	}
 	h.lastIncarnation++
 	u.incarnation, u.state, u.gone = h.lastIncarnation, Running, false
-	u.told, u.toldBefore, u.ticks = 0, 0, 0
+	u.ticks = 0
 	u.repair.reopening, u.awaitsDisk = false, false
 	open, storage := u.open, h.storageOf(u)
 	if u.repair.unreadable != nil {
@@ -284,7 +281,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 	u.address = c.Spawn(unitName(u.spec.Name), spec)
 	h.routes.put(u.spec.Group, u.address)
 	if h.controlledShutdown != nil {
-		u.tell(group.Resign{})
+		u.address.Tell(group.Resign{})
 	}
 }
 
@@ -323,24 +320,19 @@ func (h *host) finishStop(c *kit.Context, u *unit) {
 		h.forget(u, ErrDiskFailed)
 		return
 	}
-	u.state, u.ticks = Removing, 0
+	u.state = Removing
 	h.lastToken++
 	h.removes[h.lastToken] = u
-	h.writeTombstone(c, u, h.lastToken)
-}
-
-func (h *host) writeTombstone(c *kit.Context, u *unit, token uint64) {
-	h.storageOf(u).WAL.Tell(walactor.Append{
-		Update: wal.Update{Group: u.spec.Group, Remove: true}, ReplyTo: c.Self(), Token: token,
+	h.storageOf(u).WAL.Call(c.Self(), 0, func(replyTo kit.Address) kit.Request {
+		return walactor.Append{
+			Update: wal.Update{Group: u.spec.Group, Remove: true}, ReplyTo: replyTo, Token: h.lastToken,
+		}
 	})
 }
 
 // removed completes a Stop whose tombstone is durable.
 func (h *host) removed(m walactor.Appended) {
 	u := h.removes[m.Token]
-	if u == nil {
-		return // The tombstone was repeated.
-	}
 	delete(h.removes, m.Token)
 	delete(h.opened, u.spec.Group)
 	if m.Err != nil && stateOf(u.spec.Storage.Disk) == diskFailed {
@@ -403,7 +395,7 @@ func (h *host) onStopping(c *kit.Context) {
 	for _, u := range h.units {
 		for _, m := range u.stops {
 			if m.Group != stop.Group || m.Token != stop.Token || !m.ReplyTo.Equal(stop.ReplyTo) {
-				m.Refuse(kit.ErrStopped)
+				m.Refuse(kit.ErrOutcomeUnknown)
 			}
 		}
 	}

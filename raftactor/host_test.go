@@ -397,5 +397,5 @@ func TestGroupsOfOneNeedNoClock(t *testing.T) {
 
 // isPeriodic reports whether a line of a trace is one that an idle node has.
 func isPeriodic(line string) bool {
-	return line == "root/janitor janitor.look" || strings.HasSuffix(line, " resync.Tick")
+	return line == "root/janitor janitor.look" || strings.HasSuffix(line, " raftactor.review")
 }

@@ -86,7 +86,7 @@ type Stop struct {
 type Stopped struct {
 	Group wal.GroupID
 	Token uint64
-	Err   error // the tombstone could not be written, or kit.ErrStopped
+	Err   error // the tombstone could not be written, or an error of kit
 }
 
 // Refuse implements kit.Request.

@@ -18,7 +18,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -70,14 +69,12 @@ type network struct {
 	refused          error            // why the address cannot be bound, which is the end of the node
 	fetches          *catchup.AdmissionQueue
 	throttledFetches *catchup.AdmissionQueue // separate, since throttled transfers may take hours
-	links            resync.Links
-	binds            resync.Inbox[server.Bound]
 	restarts         map[string]*kit.Restarts
 }
 
 // open starts the server first, and then the links, so that every node that says hello is answered.
 func (h *host) open(c *kit.Context) {
-	h.timers.Start(c, resync.Period)
+	c.Every(reviewInterval, review{})
 	n := h.config.Network
 	if n == nil {
 		return
@@ -103,7 +100,7 @@ func (h *host) serve(c *kit.Context) {
 	}
 	maps.Copy(services, config.Services)
 	config.Services, config.Peers = services, h.config.Network.Peers
-	config.Events = h.network.binds.Address(c.Self())
+	config.Events = c.Self()
 	config.Deliver, config.CatchUp = h.route(c.Self()), h.openSnapshot
 	config.OpenSnapshot = h.requestSnapshot
 	config.Throttled = func(group wal.GroupID) bool { return h.config.Network.throttles(group, true) }
@@ -211,7 +208,6 @@ func (h *host) onGreeted(c *kit.Context, m link.Greeted) {
 }
 
 func (h *host) onUp(_ *kit.Context, m link.Up) {
-	h.network.links.Note(m.Node, true)
 	if h.network.greeted[m.Node] == m.Hello.Instance {
 		delete(h.network.greeted, m.Node)
 	}
@@ -221,7 +217,6 @@ func (h *host) onUp(_ *kit.Context, m link.Up) {
 }
 
 func (h *host) onDown(c *kit.Context, m link.Down) {
-	h.network.links.Note(m.Node, false)
 	h.config.Lost.retain(m.Node, nil)
 	h.early.forget(m.Node, h.config.NodeOf)
 	h.maybeForget(c, m.Node)
@@ -245,10 +240,10 @@ func (h *host) onHealthChanged() {
 }
 
 // tellGroups tells the groups that have peers, and those of which that is not known yet.
-func (h *host) tellGroups(m group.HostEvent) {
+func (h *host) tellGroups(m any) {
 	for _, u := range kit.InOrder(h.units) {
 		if u.state == Running && (u.status.View().Peers > 0 || len(u.spec.Voters) != 1) {
-			u.tell(m)
+			u.address.Tell(m)
 		}
 	}
 }
@@ -314,7 +309,7 @@ func (h *host) networkTerminated(c *kit.Context, who kit.Address) {
 		h.network.restarts[name] = restarts
 	}
 	wait, _ := restarts.Failed(c.Now())
-	h.timers.After(c, wait, restartNetworkChild{name})
+	c.After(wait, restartNetworkChild{name})
 }
 
 // wants reports whether the link or server with this name should be running.

@@ -133,8 +133,8 @@ func (h *host) noteReplica(key replicaKey, state replicaState) {
 	switch u := h.units[key.group]; {
 	case u == nil || u.state != Running:
 	case state.condition == down:
-		u.tell(group.ReplicaLost{Replica: key.replica, Term: state.term})
+		u.address.Tell(group.ReplicaLost{Replica: key.replica, Term: state.term})
 	default:
-		u.tell(group.ReplicaBack{Replica: key.replica})
+		u.address.Tell(group.ReplicaBack{Replica: key.replica})
 	}
 }

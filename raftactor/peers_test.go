@@ -13,7 +13,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -157,7 +156,7 @@ func TestThreeHostsReplicateAndFallAsleep(t *testing.T) {
 	if n := p.awake(); n != 0 {
 		t.Fatalf("got %d awake replicas, want all asleep", n)
 	}
-	p.Advance(maxEmptyLists * resync.Period)
+	p.Advance(maxEmptyLists * reviewInterval)
 	p.Record()
 	p.Advance(time.Hour)
 	for _, line := range p.Trace() {
@@ -319,7 +318,7 @@ func TestWhoWaitsIsAnsweredWhenTheHostGoes(t *testing.T) {
 	if len(answers) != 1 {
 		t.Fatalf("got %+v, want one answer", answers)
 	}
-	if m, is := answers[0].(Resigned); !is || m.Token != 4 || !errors.Is(m.Err, kit.ErrStopped) {
+	if m, is := answers[0].(Resigned); !is || m.Token != 4 || !errors.Is(m.Err, kit.ErrOutcomeUnknown) {
 		t.Errorf("got %+v, want that the host has stopped", answers[0])
 	}
 }

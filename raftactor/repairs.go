@@ -21,7 +21,7 @@ const (
 )
 
 const (
-	// yieldTicks is the number of resyncs after which a damaged leader hands over, and between its attempts.
+	// yieldTicks is the number of reviews after which a damaged leader hands over, and between its attempts.
 	yieldTicks = 3
 	// openAttempts is how often Open has to fail in a row until the files count as unreadable.
 	openAttempts = 2
@@ -68,7 +68,7 @@ func (r *Recopies) Register(registry prometheus.Registerer) {
 
 // repair is what the host knows of the damage of a unit.
 type repair struct {
-	damagedFor  int // in resyncs
+	damagedFor  int // in reviews
 	failedOpens int
 	unreadable  *applier.UnreadableError // set while the unit runs with a substitute for its machine
 	reopening   bool
@@ -76,7 +76,7 @@ type repair struct {
 
 func (u *unit) inRepair() bool { return u.repair.damagedFor > 0 || u.status.Recopy() != nil }
 
-// reviewDamage advances the repair of a unit by one resync, and returns its condition.
+// reviewDamage advances the repair of a unit by one review, and returns its condition.
 func (h *host) reviewDamage(u *unit, damage Damage) condition {
 	r := &u.repair
 	if r.unreadable != nil {

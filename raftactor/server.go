@@ -42,7 +42,7 @@ func (h *host) openSnapshot(
 		}
 		return h.throttled(ctx, id, to, catchup.WithHeader(m)), nil
 	case <-ctx.Done():
-		go closeLate(answers)
+		go func() { (<-answers).Discard() }() // The request is a kit.Call, so its outcome comes.
 		return nil, ctx.Err()
 	}
 }
@@ -60,14 +60,6 @@ func (h *host) throttled(
 	return h.sending.Slow(ctx, source, h.config.Network.Limit(id, true))
 }
 
-// closeLate closes a snapshot source whose request was cancelled. It always returns, because
-// applier.OpenSnapshot is either answered or refused.
-func closeLate(answers <-chan applier.SnapshotOpened) {
-	if m := <-answers; m.Source != nil {
-		m.Source.Close()
-	}
-}
-
 // requestSnapshot asks a group for a snapshot source. replyTo gets applier.SnapshotOpened.
 func (h *host) requestSnapshot(id wal.GroupID, have []byte, replyTo kit.Address) {
 	core, found := h.routes.find(id)
@@ -75,5 +67,5 @@ func (h *host) requestSnapshot(id wal.GroupID, have []byte, replyTo kit.Address)
 		replyTo.Tell(applier.SnapshotOpened{Err: fmt.Errorf("group %d does not run on this node", id)})
 		return
 	}
-	core.Tell(applier.OpenSnapshot{Have: have, ReplyTo: replyTo})
+	core.Call(replyTo, 0, func(to kit.Address) kit.Request { return applier.OpenSnapshot{Have: have, ReplyTo: to} })
 }

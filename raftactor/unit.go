@@ -50,9 +50,7 @@ type unit struct {
 	repair      repair
 	stops       []Stop // to be answered when it is gone
 	status      *group.Status
-	told        uint64      // host events for this incarnation
-	toldBefore  uint64      // the same at the last resync
-	ticks       int         // resyncs since it began to run, failed, or began its removal
+	ticks       int         // reviews since it began to run, or failed
 	opened      atomic.Bool // this process has had the machine open
 }
 
@@ -67,12 +65,6 @@ func (u *unit) open(state []byte, rebuild bool) (applier.Machine, error) {
 }
 
 func (u *unit) key() replicaKey { return replicaKey{u.spec.Group, u.spec.Replica} }
-
-// tell sends an event to a running unit.
-func (u *unit) tell(event group.HostEvent) {
-	u.told++
-	u.address.Tell(event)
-}
 
 // remove reports whether any waiting Stop asks to remove the group from the WAL.
 func (u *unit) remove() bool {

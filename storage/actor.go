@@ -162,7 +162,9 @@ func (s *storage) Receive(c *kit.Context) {
 		s.onRegister(c, m)
 	case janitor.Unregister:
 		s.onUnregister(c, m)
-	case janitor.Copied, janitor.Wanted, janitor.Seal, janitor.CheckpointNow:
+	case janitor.CheckpointNow:
+		c.Self().Child(nameJanitor).Forward(m, m.ReplyTo)
+	case janitor.Copied, janitor.Wanted, janitor.Seal:
 		s.toJanitor(c, m)
 	case walactor.Failed:
 		s.fail(c, m.Err)
@@ -330,7 +332,7 @@ func (s *storage) spawn(c *kit.Context, name string) {
 	}
 }
 
-// toJanitor passes a message on; one that must be answered is refused while there is no janitor.
+// toJanitor passes a message on.
 func (s *storage) toJanitor(c *kit.Context, message any) { c.Self().Child(nameJanitor).Tell(message) }
 
 func (s *storage) onRegister(c *kit.Context, m janitor.Register) {

@@ -64,8 +64,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.topicWriter.onReturned(c, m)
 	case link.Incoming:
 		a.topicWriter.onIncoming(c, m)
-	case kit.Stopping:
-		a.topicWriter.onStopping()
 	}
 }
 

@@ -138,7 +138,7 @@ func (w *topicWriter) create(c *kit.Context) {
 	for name, value := range topicConfigs {
 		configs[name] = &value
 	}
-	w.topic.Metadata.Tell(metadata.Submit{
+	metadata.Call(w.topic.Metadata, 0, metadata.Submit{
 		Request: controller.CreateTopic{
 			Name: image.AuditTopic, Partitions: 1, ReplicationFactor: controller.FromDefault, Configs: configs,
 		},
@@ -177,7 +177,7 @@ func (w *topicWriter) propose(
 	for i, value := range values {
 		records[i] = batch.Record{Timestamp: c.Now().UnixMilli(), Value: value}
 	}
-	replica.Core.Tell(group.Propose{
+	group.Call(replica.Core, 0, group.Propose{
 		Request: partition.Append{Batch: batch.Build(batch.Options{}, records...)},
 		ReplyTo: c.Self(), Token: token,
 	})
@@ -266,14 +266,4 @@ func (w *topicWriter) onIncoming(c *kit.Context, m link.Incoming) {
 	}
 	w.last++
 	w.forwarded.Add(w.last, m, c.Now().Add(timeout))
-}
-
-// onStopping fails the in-flight writes of other nodes. Their records may still be committed.
-func (w *topicWriter) onStopping() {
-	if w == nil {
-		return
-	}
-	for _, one := range w.forwarded.Drain() {
-		one.Refuse(kit.ErrStopped)
-	}
 }

@@ -27,7 +27,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -60,7 +59,6 @@ type Actor struct {
 	phase phase
 	err   error // why the node has failed
 	node  *resources
-	inbox *resync.Inbox[any] // behind resources.events
 
 	children    children
 	startup     startup
@@ -132,15 +130,26 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case nextAttempt:
 		a.onNextAttempt(c)
-	case storage.Opened, disks.Opened, listener.Bound, admin.Opened, admin.Failed, registryserver.Bound,
-		policyactor.Changed:
-		a.inbox.Drain(c, a.onChildEvent)
+	case storage.Opened:
+		a.onStorageOpened(c, m)
+	case disks.Opened:
+		a.onShardsOpened(c, m)
+	case listener.Bound:
+		a.onBound(c, m)
+	case admin.Opened:
+		a.onAdminOpened(c, m)
+	case admin.Failed:
+		a.onAdminFailed(c, m)
+	case registryserver.Bound:
+		a.onRegistryBound(c, m)
+	case policyactor.Changed:
+		a.onPolicyChanged(c, m)
 	case link.Incoming:
 		a.onRegistryCall(c, m)
 	case server.Bound:
 		a.onPeersBound(c, m)
-	case resync.Tick:
-		a.onResync(c)
+	case review:
+		a.onReview(c)
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
 	case replicamanager.LeadersReady, checkReadiness:
@@ -198,7 +207,9 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case rebuild:
-		a.maybeFail(c, a.children.onRebuild(c, m, a.phase.isBetween(joining, serving)))
+		if a.maybeFail(c, a.children.onRebuild(c, m, a.phase.isBetween(joining, serving))); m.name == nameMetadata {
+			a.announce(c) // Its predecessor may have failed before it registered the node.
+		}
 	default:
 		a.receiveShutdown(c)
 	}
@@ -211,7 +222,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 		a.onFatal(c, finalError{configErr})
 		return
 	}
-	c.Every(resync.Period, resync.Tick{})
+	c.Every(time.Second, review{})
 	for _, m := range a.attempts.takeSubscribers(c) {
 		a.onSubscribe(c, m)
 	}
@@ -222,11 +233,22 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.start(c, atOnce)
 }
 
+// review is the timer message at which a node that serves follows its recovery and its maintenance.
+type review struct{}
+
+func (a *Actor) onReview(c *kit.Context) {
+	if a.phase == serving {
+		a.recovery.checkRecovered(c)
+		a.recovery.checkCopy(c)
+		a.recovery.reportLosses(c)
+		a.maintenance.maybeEnd(c)
+	}
+}
+
 // prepare connects new resources to the actor.
 func (a *Actor) prepare(c *kit.Context) {
 	r := a.node
-	a.inbox = new(resync.Inbox[any])
-	r.root, r.events = c.Self(), a.inbox.Address(c.Self())
+	r.root = c.Self()
 	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler),
 		r.child(namePartitions))
 	wake := func() { r.child(nameEvents).Tell(eventlog.Wake{}) }
@@ -372,7 +394,6 @@ func (a *Actor) serve(c *kit.Context) {
 	}
 	a.phase = serving
 	a.start(c, whenServing)
-	a.node.listeners.accepting.Store(true)
 	a.children.openListeners(c)
 	a.node.listeners.warnIfOpen(c, a.node.policy.State())
 	a.node.security.warnOfFirstUser(c)

@@ -50,7 +50,7 @@ func (r *resources) adminSpec() kit.Spec {
 		TLS:      r.security.http,
 		Faults:   r.options.Faults,
 		Clock:    clock,
-		Owner:    r.events,
+		Owner:    r.root,
 		Log:      r.options.Log,
 	}
 	options.Settings, options.ChangeSetting = r.changer.Settings, r.changer.ChangeSetting

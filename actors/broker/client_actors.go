@@ -186,7 +186,7 @@ func (a *clientActors) drain(c *kit.Context, within time.Duration, then func(*ki
 }
 
 func (a *clientActors) onMemberStopped(m Stopped) {
-	if !errors.Is(m.Err, kit.ErrStopped) { // the member had stopped before it was asked to
+	if !errors.Is(m.Err, kit.ErrStopped) { // The member had stopped before it was asked to.
 		a.err = errors.Join(a.err, m.Err)
 	}
 }

@@ -45,7 +45,7 @@ func (ask endpointSource) acrossRestarts(ctx context.Context, m describeEndpoint
 ) (connection.Endpoint, error) {
 	for failures := 0; ; failures++ {
 		endpoint, err := ask(ctx, m)
-		if !errors.Is(err, kit.ErrStopped) || errors.Is(err, errProxyStopped) {
+		if !kit.IsGone(err) || errors.Is(err, errProxyStopped) {
 			return endpoint, err
 		}
 		if backoff.Sleep(ctx, kafkaclient.Backoff(failures)) != nil {

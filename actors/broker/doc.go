@@ -24,7 +24,7 @@
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
 //	          retryTopic, maintenanceBegun, registryserver.Bound, link.Incoming,
-//	          resync.Tick, *health.RestartError, nextAttempt, link.Up, link.Down
+//	          review, *health.RestartError, nextAttempt, link.Up, link.Down
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          localactor.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit, metadata.Subscribe

@@ -229,7 +229,7 @@ func (a *memberRoot) onStop(c *kit.Context, m Stop) {
 }
 
 func (a *memberRoot) end(c *kit.Context, err error) {
-	if errors.Is(err, kit.ErrStopped) { // in a Stopped, that error would mean that the group had ended earlier
+	if kit.IsGone(err) { // in a Stopped, that error would mean that the group had ended earlier
 		err = fmt.Errorf("%w: %v", errNotDrained, err)
 	}
 	if err != nil {

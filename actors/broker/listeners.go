@@ -5,7 +5,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
@@ -32,10 +31,9 @@ type kafkaListener struct {
 // kafkaListeners are the Kafka listeners of a node. The node registers no endpoint before it is admitted and
 // all listeners are bound, and a listener that is restarted keeps its port.
 type kafkaListeners struct {
-	self      int32
-	all       []*kafkaListener // beginning with the listener of bind.kafka
-	admitted  bool             // The node may register; see package policyactor.
-	accepting atomic.Bool      // The listeners have been told to open.
+	self     int32
+	all      []*kafkaListener // beginning with the listener of bind.kafka
+	admitted bool             // The node may register; see package policyactor.
 }
 
 func newKafkaListeners(settings *config.Config) *kafkaListeners {
@@ -129,7 +127,7 @@ func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
 	}
 	configs := r.configs()
 	return listener.Spec(listener.Options{
-		Config: l.conn, Address: address, Paused: true, IsOpen: r.listeners.accepting.Load,
+		Config: l.conn, Address: address, Paused: true,
 		MaxConnections: r.budgets.sockets, Sockets: r.security.sockets,
 		PerHost: quotas.PerHost(func() (standard int, overrides string) {
 			now := configs()
@@ -137,7 +135,7 @@ func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
 		}),
 		OnAccept:   r.storage.handles.Fit,
 		DynamicMax: func() int { return int(configs().BrokerInt(kafka.MaxConnections)) },
-		Events:     r.events, Shared: r.shared, Log: r.options.Log, Listen: r.options.listen(),
+		Events:     r.root, Shared: r.shared, Log: r.options.Log, Listen: r.options.listen(),
 	})
 }
 
@@ -169,6 +167,6 @@ func (r *resources) tunnelSpec(paused bool) kit.Spec {
 	settings := &r.options.Config
 	return tunnel.Spec(tunnel.Options{
 		NodeID: settings.NodeID, Paused: paused, MaxConnections: int(settings.Limits.Connections),
-		IsOpen: r.listeners.accepting.Load, Shared: r.shared, Log: r.options.Log,
+		Shared: r.shared, Log: r.options.Log,
 	})
 }

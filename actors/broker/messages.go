@@ -155,8 +155,8 @@ type Produce = local.Produce
 //
 //	// Produced is the reply to Produce, with the same Token. If Err is nil, the records are
 //	// durable on a quorum and have consecutive offsets from BaseOffset. Otherwise Err is a
-//	// *protocol.Error with a Kafka error code, or wraps kit.ErrStopped. After RequestTimedOut,
-//	// NotLeaderOrFollower and kit.ErrStopped, the records may still have been written.
+//	// *protocol.Error with a Kafka error code, or passes kit.IsGone. After RequestTimedOut,
+//	// NotLeaderOrFollower and kit.ErrOutcomeUnknown, the records may still have been written.
 //	type Produced struct {
 //		Token uint64
 //		BaseOffset int64
@@ -215,7 +215,7 @@ type Request = local.Request
 //		// it.
 //		Body kmsg.Response
 //		// Err is set if the request got no response. It is a *protocol.Error or a
-//		// *protocol.UnsupportedVersionError, or wraps kit.ErrStopped.
+//		// *protocol.UnsupportedVersionError, or passes kit.IsGone.
 //		Err error
 //	}
 type Responded = local.Responded
@@ -279,7 +279,7 @@ type Fetch = pull.Fetch
 //
 //	// Fetched is the reply to Fetch, with the same Token. It has the records, and the partition's
 //	// high watermark and log start offset. After a failure, Err is a *protocol.Error with a Kafka
-//	// error code, or wraps kit.ErrStopped.
+//	// error code, or passes kit.IsGone.
 //	type Fetched struct {
 //		Token uint64
 //		Records []Record

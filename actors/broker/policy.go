@@ -22,7 +22,7 @@ import (
 
 func (r *resources) policySpec() kit.Spec {
 	options := policyactor.Options{
-		NodeID: r.self, View: r.policy, Current: r.current, Peers: r.peers, Events: r.events,
+		NodeID: r.self, View: r.policy, Current: r.current, Peers: r.peers, Events: r.root,
 		Metadata: r.child(nameMetadata), Raft: r.child(nameRaft), Log: r.options.Log,
 	}
 	if r.remote.hasBucket() {

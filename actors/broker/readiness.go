@@ -28,19 +28,21 @@ type startup struct {
 
 	electionDeadline kit.Reminder
 	readinessCheck   kit.Reminder
-	resynced         bool // the requests of the startup are no longer repeated
 }
 
 // awaitLeaders keeps clients in the backlog until the existing partitions have leaders: a client that comes
 // too early gets an error, and many wait seconds before they retry. The wait is limited, since a single
 // partition that cannot start must not keep the others from serving.
 func (s *startup) awaitLeaders(c *kit.Context, i *image.Image) {
-	ask := replicamanager.AwaitLeaders{Last: i.NextGroup() - 1, ReplyTo: c.Self()}
+	ask := replicamanager.AwaitLeaders{Last: i.NextGroup() - 1}
 	for topic := range i.Topics() {
 		ask.Topics = append(ask.Topics, topic.ID)
 	}
 	s.electionDeadline.Set(c, electionTime, electionOver{})
-	c.Self().Child(namePartitions).Tell(ask)
+	c.Self().Child(namePartitions).Call(c.Self(), 0, func(replyTo kit.Address) kit.Request {
+		ask.ReplyTo = replyTo
+		return ask
+	})
 }
 
 // logUnready logs what startup was still waiting for after electionTime.

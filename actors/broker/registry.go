@@ -68,7 +68,7 @@ func (r *resources) prepareRegistry(common admin.Access) (err error) {
 	s.listener = server.Options{
 		Address: settings.Bind, BindHost: host, MaxConnections: int(settings.Connections),
 		Handler: promhttp.InstrumentHandlerCounter(requests, s.api),
-		Listen:  r.options.listen(), Owner: r.events, Log: r.options.Log,
+		Listen:  r.options.listen(), Owner: r.root, Log: r.options.Log,
 	}
 	if settings.TLS.Cert != "" {
 		if s.listener.TLS, err = r.security.serverTLS(tlsfiles.Registry(&r.options.Config)); err != nil {
@@ -105,7 +105,7 @@ func (a *Actor) onRegistryCall(c *kit.Context, m link.Incoming) {
 	if child := a.children.named(nameRegistryLog); !child.started && a.phase <= serving {
 		a.maybeFail(c, children{child}.spawn(c))
 	}
-	c.Self().Child(nameRegistryLog).Tell(m)
+	c.Self().Child(nameRegistryLog).Forward(m, m.ReplyTo)
 }
 
 // onRegistryBound handles the report of the registry's listener. An error is fatal only during startup.

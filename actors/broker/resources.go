@@ -48,7 +48,6 @@ type resources struct {
 	system    *kit.System
 	options   Options
 	root      kit.Address
-	events    kit.Address // the root, for events that are sent only once; see resync.Inbox
 	fail      func(error) // tells the owner of the node that it has to stop; any goroutine may call it
 	report    *report.Reporter
 	changer   *changes.Changer

@@ -49,7 +49,7 @@ func (m *restartMaintenance) maybeEnd(c *kit.Context) {
 
 // submit calls done on the goroutine of another actor.
 func (m *restartMaintenance) submit(c *kit.Context, on bool, within time.Duration, done func(error)) {
-	c.Self().Child(nameMetadata).Tell(metadata.Submit{
+	metadata.Call(c.Self().Child(nameMetadata), 0, metadata.Submit{
 		Request: controller.SetMaintenance{Broker: m.view.self, On: on, ForRestart: true},
 		Timeout: within,
 		ReplyTo: kit.AddressFor("maintenance", func(message any) {

@@ -68,7 +68,7 @@ func (r *resources) storageConfig() storage.Config {
 		ReserveBytes:    int64(settings.Storage.ReserveBytes),
 		SlowSync:        r.options.SlowSync,
 		ProbeInterval:   diskProbeInterval,
-		Opened:          r.events,
+		Opened:          r.root,
 		Log:             r.options.Log,
 	}
 }
@@ -77,7 +77,7 @@ func (r *resources) disksSpec() kit.Spec {
 	config := r.storageConfig()
 	config.WALDir, config.ShardsPerDisk = "", r.storage.layout.PerDisk()
 	return disks.Spec(disks.Options{
-		Home: r.storage.home, Layout: r.storage.layout, Opened: r.events, Raft: r.child(nameRaft),
+		Home: r.storage.home, Layout: r.storage.layout, Opened: r.root, Raft: r.child(nameRaft),
 		Storage: func(shard.Site) storage.Config { return config }, Log: r.options.Log,
 	})
 }

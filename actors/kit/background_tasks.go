@@ -1,7 +1,6 @@
 package kit
 
 import (
-	"container/list"
 	"context"
 	"fmt"
 	"runtime/debug"
@@ -14,9 +13,6 @@ type BackgroundTasks struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-
-	mu   sync.Mutex
-	kept list.List // results that the actor has not taken yet
 }
 
 // Go runs work on a new goroutine. When work returns, Go calls ended with its error and sends the result to
@@ -39,28 +35,6 @@ func (e *BackgroundTasks) Go(c *Context, work func(context.Context) error, ended
 		}()
 		err = work(ctx)
 	})
-}
-
-// GoAndKeep is like Go, but also keeps the result for TakeResult, so that its message only wakes the actor.
-// An actor that takes the results at its ticks too does not depend on that message.
-func (e *BackgroundTasks) GoAndKeep(c *Context, work func(context.Context) error, ended func(error) any) {
-	e.Go(c, work, func(err error) any {
-		result := ended(err)
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		e.kept.PushBack(result)
-		return result
-	})
-}
-
-// TakeResult removes and returns the oldest result of GoAndKeep, or nil if there is none.
-func (e *BackgroundTasks) TakeResult() any {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.kept.Len() == 0 {
-		return nil
-	}
-	return e.kept.Remove(e.kept.Front())
 }
 
 // End cancels all tasks and waits until they have returned, so that none touches a file of a node that has

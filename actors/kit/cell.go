@@ -69,6 +69,7 @@ type cell struct {
 	failure        *failureState // owned by the turns
 	failedMessage  any           // the message at which the actor failed; owned by the turns
 	onReplace      []func()      // owned by the turns
+	followers      []*follower   // owned by the turns
 	onPublished    atomic.Pointer[func(any)]
 	spawnedAt      int64          // nanoseconds since the epoch
 	currentMessage currentMessage // written by the turns, read by all

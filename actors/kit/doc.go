@@ -2,7 +2,7 @@
 // Only the names that docs/use/embedding.md lists are part of the supported API. They include:
 //
 //   - [Ask] sends a request to an actor from ordinary code and waits for the response.
-//   - [Address] identifies an actor, and [ErrStopped] reports that the actor is gone.
+//   - [Address] identifies an actor, and [ErrStopped] and [ErrOutcomeUnknown] report that it is gone.
 //   - [Clock] and [SetClock] control time in tests.
 //   - [Faults] makes actors panic, stall or drop messages in tests.
 //
@@ -19,7 +19,7 @@
 // # Guarantees
 //
 //   - Messages from one sender to one receiver arrive in order, and at most once.
-//   - Every Request is either handled or refused, exactly once, even if its receiver has stopped or panics.
+//   - A message to a live actor is never lost. A Call has exactly one outcome; see below.
 //   - An Address refers to one incarnation. No message for an actor reaches its successor, unless it was sent
 //     by name (Address.Child).
 //   - An actor receives Started, messages, Stopping, Stopped, in this order. Lifecycle messages are never
@@ -31,6 +31,18 @@
 //     actors with Spec.Queued as there are CPUs may delay all such actors that long.
 //   - A panic stops the actor completely, and never ends the process.
 //   - Sending allocates nothing beyond the message. An idle actor costs about 1 KB and no goroutine.
+//
+// # A request is handled, or its sender is told
+//
+// A request that is sent as a [Call] belongs to the actor that has it, and [Address.Forward] passes it on.
+// When that owner stops, panics or is fenced, its open calls fail at once with [ErrOutcomeUnknown], and its
+// late replies are dropped. [ErrStopped] is only for a request that had no effect. kit also sweeps the
+// deadlines. So an actor needs no timer for a request, and no code to answer its callers when it fails. An
+// actor that depends on another's state uses [Context.Follow].
+//
+// For example, a connection proposes a batch to a Raft core, which appends it and then hangs. The watchdog
+// replaces the core, and kit has the proposal refused. The write actor answers REQUEST_TIMED_OUT, the code for
+// an unknown outcome, in that moment. The producer sends the batch again, and the new core finds it in its log.
 //
 // # Hazards of the library and what kit does about them
 //
@@ -60,15 +72,15 @@
 // for longer than its [HangPolicy] allows, or when it is a [Waiter] whose wait does not advance. Its
 // supervisor then receives ChildFailed with a [HangError]. Go cannot stop the goroutine, so the [Remedy] says
 // how the turn is fenced, and whether a successor may start beside it. A replaced actor receives neither
-// Stopping nor Stopped, and the requests that it kept for later end at the deadlines of their callers. The
-// owner of the System acts on the hangs that remain in System.LongTurns.
+// Stopping nor Stopped. The owner of the System acts on the hangs that remain in System.LongTurns.
 //
 // # Observing a running system
 //
 // System.Tree shows all live actors: what each one is doing, how many messages wait for it, why it last
 // failed. With SlowAfter an actor that takes longer for one message is logged once, with its path and the
 // type of the message, and counted, even if it never finishes. With Faults any actor can be made to panic,
-// stall or lose a message, before, in the middle of or after handling it: this is how the supervision above
+// stall or fail without handling a message, before,
+// in the middle of or after handling it: this is how the supervision above
 // is tested. Without faults that costs one comparison with nil per message, and watching for slow actors
 // costs two loads and two comparisons. In CPU profiles the label "actor" is the kind of actor whose turn it
 // was, also for goroutines that it has started.
@@ -82,13 +94,13 @@
 // # Rules
 //
 //  1. A message belongs to its receiver once it is sent. Data that several actors read is immutable.
-//  2. A request carries a reply Address and a token that the response repeats. The caller tracks the deadline
-//     (Pending) and ignores responses that it no longer waits for.
+//  2. A request carries a reply Address and a token that the response repeats. One that its receiver may
+//     keep is sent as a Call. A request to a peer has a deadline and retries (Pending).
 //  3. A request implements Request, and its Refuse only notifies the caller. A response implements Reply.
 //  4. A turn does not block: no lock, no sleep, no network, no Ask, no Budget.Acquire. It may block on disk
 //     only if the actor's card, the table in its package comment, says so.
 //  5. A Context is used only in its actor's turns. I/O goroutines get Addresses.
-//  6. Requests that are kept for later (Pending, Stash) are answered in Stopping.
+//  6. An actor answers its kept requests in Stopping if they are no Calls, or if it knows their outcome.
 //  7. Errors that the caller can handle are responses. Panics are for broken invariants.
 //  8. An actor's name is its kind, a dash and an instance: conn-17. Kinds are few, because they label
 //     metrics.

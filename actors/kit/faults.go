@@ -33,9 +33,8 @@ const (
 	Panic Effect = "panic"
 	// Stall blocks the actor and its worker goroutine for Fault.For, or until the fault is removed.
 	Stall Effect = "stall"
-	// Drop discards the matching message or, with After, the next one. Lifecycle messages are exempt, because
-	// an actor whose termination goes unnoticed would never be rebuilt. A Request is refused, so
-	// its caller gets an error. Any other message is silently lost, which never happens in normal operation.
+	// Drop keeps the actor from handling the matching message or, with After, the next one. The actor fails
+	// like one that panics, since a live actor never loses a message. Lifecycle messages are exempt.
 	Drop Effect = "drop"
 )
 
@@ -245,7 +244,7 @@ func (f *Faults) find(c *cell, messages []any) *injectedFault {
 				return &injectedFault{faults: f, rule: r, at: at, drop: true}
 			}
 			if r.matches(c, message) && r.due() {
-				return &injectedFault{faults: f, rule: r, at: at, drop: r.Do == Drop && r.Point == Before}
+				return &injectedFault{faults: f, rule: r, at: at}
 			}
 		}
 	}
@@ -374,15 +373,13 @@ func (h *hooks) handle(c *cell, message any) {
 type injectedFault struct {
 	faults *Faults
 	rule   *rule
-	at     int // of the message in its Batch
-	drop   bool
+	at     int  // of the message in its Batch
+	drop   bool // The message follows one at which a Drop with After has fired.
 }
 
 func (s *injectedFault) handle(c *cell, message any) {
 	switch {
-	case s.drop:
-		s.lose(c, message)
-	case s.rule.Point == Before:
+	case s.drop, s.rule.Point == Before:
 		s.hit(typeIn(message, s.at))
 		c.user.Receive(&c.context)
 	case s.rule.Point == Middle:
@@ -443,22 +440,6 @@ func (s *injectedFault) within(c *cell, message any) {
 	if !t.fired {
 		s.passed(c, message)
 		t.fire()
-	}
-}
-
-// lose drops the matching message. The rest of a Batch is still delivered.
-func (s *injectedFault) lose(c *cell, message any) {
-	lost := message
-	b, batched := message.(Batch)
-	if batched {
-		lost = b.Messages[s.at]
-		b.Messages = slices.Delete(b.Messages, s.at, s.at+1)
-	}
-	if m, ok := lost.(Request); ok {
-		c.system.refuse(c.kind, m, refusedError{who: c.path(), failed: true})
-	}
-	if batched && len(b.Messages) > 0 {
-		c.user.Receive(&c.context)
 	}
 }
 

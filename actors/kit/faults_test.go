@@ -149,7 +149,7 @@ func TestStalledActorGoesOn(t *testing.T) {
 	}
 }
 
-func TestDroppedRequestIsRefused(t *testing.T) {
+func TestADroppedRequestIsRefusedAndItsReceiverFails(t *testing.T) {
 	for point, lost := range map[kit.Point]int{kit.Before: 1, kit.After: 2} {
 		for _, mailbox := range []kit.Mailbox{kit.OneByOne, kit.Batched(8)} {
 			_, faults, probe := faulty(t)
@@ -161,11 +161,11 @@ func TestDroppedRequestIsRefused(t *testing.T) {
 			for i := range 4 {
 				child.Tell(request{token: i, replyTo: kit.AddressFor("caller", func(message any) { answers <- message })})
 				_, dropped := (<-answers).(refused)
-				if dropped != (i == lost) {
+				if dropped != (i >= lost) {
 					t.Errorf("%s: request %d dropped: %v", point, i, dropped)
 				}
 			}
-			probe.ExpectNone(t)
+			kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 		}
 	}
 }
@@ -192,11 +192,6 @@ func TestDropSkipsLifecycleMessages(t *testing.T) {
 	if !is[refused](<-events) {
 		t.Error("the next message was not dropped")
 	}
-	add(t, faults, kit.Fault{Path: "parent", Message: "kit.Terminated", Do: kit.Drop, Point: kit.After})
-	parent.Tell("begin")
-	<-events
-	<-events
-	system.Stop(parent)
 	if !is[kit.Stopping](<-events) {
 		t.Error("the end of the actor was dropped")
 	}

@@ -54,7 +54,8 @@ type mailbox struct {
 	scheduled bool
 	suspended bool
 	closed    bool
-	taken     uint64 // messages that turns have taken out of incoming
+	taken     uint64     // messages that turns have taken out of incoming
+	calls     *openCalls // nil before the first Call; it does not change once the mailbox is closed
 
 	urgent atomic.Bool // system is not empty; lets the consumer look without the lock
 
@@ -116,6 +117,11 @@ func (m *mailbox) post(message any) bool {
 		m.mu.Unlock()
 		return true
 	}
+	m.queueAndUnlock(message)
+	return true
+}
+
+func (m *mailbox) queueAndUnlock(message any) {
 	m.incoming = append(m.incoming, message)
 	wake := !m.scheduled && !m.suspended
 	m.scheduled = m.scheduled || wake
@@ -123,7 +129,6 @@ func (m *mailbox) post(message any) bool {
 	if wake {
 		m.schedule()
 	}
-	return true
 }
 
 // PostSystemMessage implements protoactor's Mailbox. It works after close too: an actor that is stopping
@@ -223,6 +228,8 @@ func (m *mailbox) handleSystem() {
 		m.suspend(true)
 	case *actor.ResumeMailbox:
 		m.suspend(false)
+	case *follower:
+		message.(*follower).ask()
 	case checkWait:
 		m.cell.onCheckWait()
 	case terminated:
@@ -269,6 +276,8 @@ func (m *mailbox) open(message any) any {
 	switch message := message.(type) {
 	case *timer:
 		return message.unwrap()
+	case *Call:
+		return message.open()
 	case poison:
 		m.PostSystemMessage(stopMessage)
 		return nil
@@ -278,8 +287,7 @@ func (m *mailbox) open(message any) any {
 
 // fail ends a turn whose message made the actor panic. The failed actor handles nothing more: the supervisor
 // is told, and the actor stops, which closes the mailbox. It does not wait for the supervisor, whose turn may
-// be long, since its callers would wait as well. The message itself is refused as if it had never been
-// handled; what the actor knew about it is lost.
+// be long, since its callers would wait as well. The outcome of the message itself is unknown.
 func (m *mailbox) fail(reason any) {
 	c := m.cell
 	message := c.context.message
@@ -297,7 +305,7 @@ func (m *mailbox) fail(reason any) {
 	m.PostSystemMessage(stopMessage)
 }
 
-// close refuses the queued messages and everything that arrives later.
+// close fails the open calls, and refuses the queued messages and everything that arrives later.
 func (m *mailbox) close() {
 	m.mu.Lock()
 	m.closed = true
@@ -306,6 +314,7 @@ func (m *mailbox) close() {
 	m.mu.Unlock()
 	early := m.current[m.next:]
 	m.current, m.next = nil, 0
+	m.failDelivered()
 	for _, message := range early {
 		m.cell.undelivered(message)
 	}
@@ -319,7 +328,7 @@ func (m *mailbox) close() {
 //
 // If the actor panics while it ranges over All, kit refuses the current message and all later ones. If the
 // actor ranges over Messages instead, a panic refuses the whole batch. That suits actors that respond only at
-// the end of the turn, or whose callers ignore a second response with the same token.
+// the end of the turn, or whose requests are Calls.
 type Batch struct {
 	*batch // one pointer, so that putting a Batch into an interface costs no memory
 }

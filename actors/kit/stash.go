@@ -1,7 +1,7 @@
 package kit
 
 // Stash is a bounded FIFO queue for messages that an actor cannot handle yet. An actor that has a Stash calls
-// Refuse when it receives Stopping.
+// Refuse when it receives Stopping, unless all its requests are Calls.
 type Stash struct {
 	limit    int
 	messages []any

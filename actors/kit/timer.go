@@ -91,7 +91,7 @@ func toTick(now time.Time, interval time.Duration) time.Duration {
 	return now.Add(interval - Beat).Round(interval).Add(Beat).Sub(now)
 }
 
-func (c *cell) start(d, every time.Duration, message any) Timer {
+func (c *cell) start(d, every time.Duration, message any) *timer {
 	if message == nil {
 		panic("BUG: got a nil message for a timer, want a value")
 	}
@@ -160,6 +160,11 @@ func (t *timer) unlink() {
 func (c *cell) stopTimers() {
 	for c.timers != nil {
 		c.timers.Stop()
+	}
+	for _, f := range c.followers {
+		if f.timer != nil {
+			f.timer.Stop()
+		}
 	}
 	if c.wait != nil && c.wait.timer != nil {
 		c.wait.timer.Stop()

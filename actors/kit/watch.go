@@ -120,7 +120,9 @@ func (c *cell) onWatchedTerminated(m terminated) {
 		return // it was taken back while this was under way
 	}
 	c.unwatch(m.who)
-	c.handle(Terminated{Who: Address{m.who}})
+	if !c.followSuccessor(m.who) {
+		c.handle(Terminated{Who: Address{m.who}})
+	}
 }
 
 // hostWatch lets an actor of kit watch an actor of the host. It is a process in the host's registry that

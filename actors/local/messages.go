@@ -38,8 +38,8 @@ type Producer struct {
 
 // Produced is the reply to Produce, with the same Token. If Err is nil, the records are durable on a quorum
 // and have consecutive offsets from BaseOffset. Otherwise Err is a *protocol.Error with a Kafka error code,
-// or wraps kit.ErrStopped. After RequestTimedOut, NotLeaderOrFollower and kit.ErrStopped, the records may
-// still have been written.
+// or passes kit.IsGone. After RequestTimedOut, NotLeaderOrFollower and kit.ErrOutcomeUnknown, the records
+// may still have been written.
 type Produced struct {
 	Token      uint64
 	BaseOffset int64
@@ -75,7 +75,7 @@ type Responded struct {
 	// Body is the Kafka response, or nil if Err is set. The caller must check the error codes in it.
 	Body kmsg.Response
 	// Err is set if the request got no response. It is a *protocol.Error or a
-	// *protocol.UnsupportedVersionError, or wraps kit.ErrStopped.
+	// *protocol.UnsupportedVersionError, or passes kit.IsGone.
 	Err error
 }
 

@@ -19,7 +19,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -64,33 +63,32 @@ type Actor struct {
 	core    kit.Address // the Raft group of the metadata log
 	links   peerLinks
 	data    dataDirectory
-	timers  resync.Timers
 
 	// The local replica of the metadata log.
 	logState
 	leader      group.LeaderChanged // Ready says that this replica leads and takes proposals.
-	observed    observed
+	status      *group.Status       // nil until the host has sent it
+	informed    bool                // A LeaderChanged has been handled, so a described status may be stale.
 	members     logMembers
 	voterPoll   voterPoll
 	subscribers subscribers
 
 	// The place of this node in its cluster.
 	statuses   statusExchange
-	linkEvents resync.Links
 	addresses  peerAddresses
 	search     search
 	membership membership
 	loggedWait string // the reason for waiting that was logged last
 
 	// The requests in progress.
-	proposals    proposals
-	timerAt      time.Time // when the timer of tick goes off
-	attempts     attempts
-	answers      resync.Inbox[link.Returned] // to forwarded changes
-	ids          producerIDs
-	quorums      kit.Pending[uint64, quorumCaller]
-	versionWaits versionWaits
-	versionCalls versionCalls
+	proposals                      proposals
+	timer                          kit.Alarm // sends tick at timerAt
+	timerAt                        time.Time
+	nextFlush, nextSweep, nextJoin kit.Alarm
+	ids                            producerIDs
+	quorums                        kit.Pending[uint64, quorumCaller]
+	versionWaits                   versionWaits
+	versionCalls                   versionCalls
 }
 
 // Spec returns how to spawn the actor. It fails on options that it cannot work with.
@@ -130,13 +128,13 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 		membership: membership{endpoints: options.Endpoints},
 		ids:        producerIDs{waiting: kit.NewStash(maxWaitingForIDs)},
 	}
-	a.voterPoll = voterPoll{links: links, core: core, current: options.Current, timers: &a.timers}
+	a.voterPoll = voterPoll{links: links, core: core, current: options.Current}
 	a.members = logMembers{links: links, core: core, poll: &a.voterPoll, removals: make(removals)}
 	a.search = search{
-		options: &options, addresses: &a.addresses, data: data, timers: &a.timers, reasons: make(map[string]string),
+		options: &options, addresses: &a.addresses, data: data, reasons: make(map[string]string),
 	}
 	a.versionWaits = versionWaits{
-		links: links, health: options.Health, timers: &a.timers, open: make(map[uint64]*versionWait),
+		links: links, health: options.Health, open: make(map[uint64]*versionWait),
 	}
 	return a
 }
@@ -169,7 +167,6 @@ func FitnessOf(routes health.Routes, node int32) placement.Fitness {
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
-	a.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
@@ -237,8 +234,10 @@ func (a *Actor) Receive(c *kit.Context) {
 // receiveTimer handles the actor's own timer messages.
 func (a *Actor) receiveTimer(c *kit.Context) {
 	switch m := c.Message().(type) {
-	case resync.Tick:
-		a.onResync(c)
+	case pollPeers:
+		a.onPollPeers(c)
+	case deposed:
+		a.onDeposed(c, m)
 	case tick:
 		a.onTick(c)
 	case versionWaitExpired:

@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
 // Submitted says that the local image has a change, but a client may read it back at any node. So whoever
@@ -43,10 +42,10 @@ func (PeersAwaited) IsReply() {}
 
 // WaitForPeers is AwaitPeers for goroutines. It also returns when ctx ends.
 func WaitForPeers(ctx context.Context, actor kit.Address) {
-	ctx, cancel := context.WithTimeout(ctx, 2*AwaitTimeout) // A replaced actor does not answer.
-	defer cancel()
 	// The only error is that of ctx, and the caller's change stands all the same.
-	_, _ = link.Await[PeersAwaited](ctx, func(replyTo kit.Address) { actor.Tell(AwaitPeers{ReplyTo: replyTo}) })
+	_, _ = link.Await[PeersAwaited](ctx, func(replyTo kit.Address) {
+		actor.Call(replyTo, 2*AwaitTimeout, func(to kit.Address) kit.Request { return AwaitPeers{ReplyTo: to} })
+	})
 }
 
 // versionCallTag is the first byte of a request of versionMethod. A forwarded change begins with 1, and older
@@ -82,11 +81,10 @@ type versionWaitExpired struct{ token uint64 }
 
 // versionWaits are the AwaitPeers in progress.
 //
-// Invariant: a request is in open, with a running timer, until it is answered.
+// Invariant: a request is in open, and its timer runs, until it is answered.
 type versionWaits struct {
 	links  peerLinks
-	health *health.Monitor // may be nil
-	timers *resync.Timers
+	health *health.Monitor         // may be nil
 	open   map[uint64]*versionWait // by token
 }
 
@@ -103,7 +101,7 @@ func (w *versionWaits) begin(c *kit.Context, m AwaitPeers, i *image.Image, token
 		m.answer()
 		return
 	}
-	w.timers.After(c, AwaitTimeout, versionWaitExpired{token})
+	c.After(AwaitTimeout, versionWaitExpired{token})
 	w.open[token] = wait
 }
 
@@ -130,7 +128,6 @@ func (w *versionWaits) maybeCountPeer(m link.Returned) bool {
 func (w *versionWaits) end(token uint64) {
 	if wait := w.open[token]; wait != nil {
 		delete(w.open, token)
-		w.timers.Cancel(versionWaitExpired{token})
 		wait.request.answer()
 	}
 }
@@ -140,7 +137,7 @@ func (w *versionWaits) end(token uint64) {
 type versionCall struct {
 	call    link.Incoming
 	version uint64
-	overdue bool // It was there at the last resync.Tick.
+	overdue bool // It was there at the last pollPeers.
 }
 
 // versionCalls are the calls of other nodes that wait for the local image.

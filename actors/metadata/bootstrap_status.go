@@ -176,7 +176,6 @@ func (e *statusExchange) checkPeerConfig(c *kit.Context, i *image.Image, node in
 
 // onUp asks a peer for its state: the last report may be out of date.
 func (a *Actor) onUp(c *kit.Context, m link.Up) {
-	a.linkEvents.Note(m.Node, true)
 	delete(a.statuses.peers, m.Node)
 	a.statuses.met[m.Node] = true
 	a.statuses.send(a.image, m.Node, true)
@@ -187,7 +186,6 @@ func (a *Actor) onUp(c *kit.Context, m link.Up) {
 
 // onDown drops the status of a peer and decides again, since that peer may have been the reason for waiting.
 func (a *Actor) onDown(c *kit.Context, m link.Down) {
-	a.linkEvents.Note(m.Node, false)
 	delete(a.statuses.peers, m.Node)
 	a.statuses.broadcast(c, a.image)
 	a.advance(c)
@@ -282,4 +280,19 @@ func (a *Actor) onBootstrap(c *kit.Context, m Bootstrap) {
 		a.statuses.broadcast(c, a.image)
 		a.advance(c)
 	}
+}
+
+// pollPeers is the timer message for onPollPeers.
+type pollPeers struct{}
+
+// onPollPeers repeats the statuses that a link may have dropped, and ends the overdue waits for other nodes.
+func (a *Actor) onPollPeers(c *kit.Context) {
+	if a.links.clustered() {
+		for _, node := range a.links.reached() {
+			if a.statuses.peers[node].state != link.Member { // Any other state is about to change.
+				a.statuses.send(a.image, node, true)
+			}
+		}
+	}
+	a.versionCalls.expire()
 }

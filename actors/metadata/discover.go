@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
 
@@ -43,7 +42,7 @@ type search struct {
 	options   *Options
 	addresses *peerAddresses
 	data      dataDirectory
-	timers    *resync.Timers
+	timer     kit.Alarm // sends discover
 
 	tasks   kit.BackgroundTasks
 	queue   []string // the rest of the round, whose first address is being asked
@@ -84,14 +83,14 @@ func (s *search) lacksController() bool {
 func (s *search) schedule(c *kit.Context, log logState) {
 	if log.started() && s.pause > discoverInterval && (!s.established(log) || !s.addresses.missesPeer()) {
 		// The reason for the long pause is gone, and it must not delay the search for a controller.
-		s.timers.Cancel(discover{})
+		s.timer.Stop()
 		s.pause = 0
 	}
-	if s.timers.IsPending(discover{}) || len(s.queue) > 0 || !s.isNeeded(log) {
+	if s.timer.IsSet() || len(s.queue) > 0 || !s.isNeeded(log) {
 		return
 	}
 	s.pause = s.nextPause(log.started(), s.established(log))
-	s.timers.After(c, s.pause, discover{})
+	s.timer.Set(c, s.pause, discover{})
 }
 
 func (s *search) nextPause(started, established bool) time.Duration {

@@ -26,7 +26,9 @@ func (a *Actor) maybeCheckDisk(c *kit.Context, change *proposal) bool {
 		return false
 	}
 	change.checksDisk = true
-	a.options.Replicas.Tell(CheckDiskReplacement{Broker: r.ID, ReplyTo: c.Self(), Token: change.token})
+	a.options.Replicas.Call(c.Self(), 0, func(replyTo kit.Address) kit.Request {
+		return CheckDiskReplacement{Broker: r.ID, ReplyTo: replyTo, Token: change.token}
+	})
 	return true
 }
 

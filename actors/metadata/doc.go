@@ -18,7 +18,7 @@
 //	          group.Proposed, group.LeaderChanged, group.CaughtUp, group.MembersDescribed,
 //	          group.ReplicaDescribed; link.Up, link.Down, link.Greeted, link.Refused, link.Noticed,
 //	          link.Incoming, link.Returned; applied, tick, flush, sweep, rejoin, checkRegistration,
-//	          logWaitReason, leave, peerWaitExpired, recount, Discovered, discover, listenExpired, resync.Tick;
+//	          logWaitReason, leave, peerWaitExpired, recount, Discovered, discover, listenExpired, pollPeers, deposed;
 //	          versionWaitExpired; raftactor.Online
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
 //	          group.Want, group.DescribeMembers, group.DescribeReplica; link.Call, link.Notice, link.Answer;
@@ -34,7 +34,6 @@
 // phase as a logState.
 //
 //	proposals       proposals.go         the changes in progress
-//	attempts        unanswered.go        the changes that were sent and have no answer yet
 //	producerIDs     producer_ids.go      this broker's block of producer ids
 //	subscribers     publish.go           who is told of each image
 //	versionWaits    await_peers.go       waits for the images of other nodes; versionCalls has their waits
@@ -44,7 +43,6 @@
 //	search          discover.go          the rounds of discovery requests
 //	logMembers      voters.go            the target membership of the log; unregister.go has its removals
 //	voterPoll       pending_voters.go    the voters that the local replica knows
-//	observed        resync.go            what the Raft group had published at the last tick
 //
 // # Bootstrapping or joining a cluster
 //
@@ -76,7 +74,7 @@
 // controller, it forwards them to a cluster member that may. The response carries the version of an image
 // that includes the change, and the caller is answered when the local image has reached that version. A
 // call that was not sent is retried until its deadline. A call whose response was lost is retried only if
-// the request is idempotent. unanswered.go covers a controller that stalls while its link stays up.
+// the request is idempotent. onDeposed covers a controller that stalls while its link stays up.
 //
 // # From request to image
 //

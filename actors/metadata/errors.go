@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"context"
 	"errors"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -52,8 +53,10 @@ func callerError(err error) error {
 	switch {
 	case err == nil || errors.As(err, &answer):
 		return err
-	case errors.Is(err, group.ErrLostLeadership): // before ErrStopped, which it may wrap: the outcome is open
+	case errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrOutcomeUnknown):
 		return errLostLeadership
+	case errors.Is(err, context.DeadlineExceeded):
+		return errTimedOut
 	case notBegun(err):
 		return errNotController
 	case errors.Is(err, group.ErrBusy):
@@ -65,8 +68,5 @@ func callerError(err error) error {
 // notBegun reports whether a proposal certainly did not enter the log and may be tried again.
 func notBegun(err error) bool {
 	var notLeader group.ErrNotLeader
-	if errors.Is(err, group.ErrLostLeadership) {
-		return false
-	}
 	return errors.As(err, &notLeader) || errors.Is(err, kit.ErrStopped) || errors.Is(err, group.ErrStillVoter)
 }

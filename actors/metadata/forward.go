@@ -79,9 +79,8 @@ func (a *Actor) forward(c *kit.Context, change *proposal, node int32) {
 	remaining := max(change.deadline.Sub(c.Now()), time.Millisecond)
 	question.Hops, question.TimeoutMs = change.hops+1, remaining.Milliseconds()
 	question.Stored = change.sendsStored
-	a.attempts.add(change, a.leader.Term, true)
-	replyTo := a.answers.Address(c.Self())
-	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, replyTo, change.token)
+	change.forwardedIn = a.leader.Term
+	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, c.Self(), change.token)
 	if err != nil {
 		a.end(c, change, protocol.Errorf(protocol.InvalidRequest, "The request cannot be passed on: %v", err))
 	}
@@ -99,7 +98,7 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	if q, open := a.quorums.Take(m.Token); open {
 		q.relay(m, a.image)
 	} else if !a.versionWaits.maybeCountPeer(m) {
-		a.answers.Drain(c, a.onForwardReturned)
+		a.onForwardReturned(c, m)
 	}
 }
 
@@ -136,6 +135,38 @@ func (a *Actor) onForwardReturned(c *kit.Context, m link.Returned) {
 			a.proposals.wait(change)
 		}
 	}
+}
+
+// deposedWait is how long the controller of an earlier term has for its answers. It may be stalled while its
+// link stays up, and callers should not wait for their deadlines then.
+const deposedWait = 2 * time.Second
+
+// deposed is the timer message that comes deposedWait after a term has begun.
+type deposed struct{ term uint64 }
+
+// onDeposed gives up the answers to the changes that were forwarded in earlier terms. It repeats a change that
+// cannot be made twice, and fails the others.
+func (a *Actor) onDeposed(c *kit.Context, m deposed) {
+	for _, change := range a.proposals.open.Values() {
+		if change.forwardedIn == 0 || change.forwardedIn >= m.term {
+			continue
+		}
+		if _, open := a.proposals.takeAnswered(change.token); open {
+			a.members.endRemoval(c, a.logState, change.token)
+			change.token = a.proposals.take() // A late answer does not count for the next attempt.
+			a.onOutcomeUnknown(c, change)
+		}
+	}
+}
+
+// onOutcomeUnknown repeats a change that got no answer if it cannot be made twice, and fails it otherwise.
+func (a *Actor) onOutcomeUnknown(c *kit.Context, change *proposal) {
+	if _, creates := change.request.(controller.CreateTopic); creates && change.purpose == forCaller {
+		change.doubtful = true
+		a.retry(c, change)
+		return
+	}
+	a.onCallFailed(c, change, errLostLeadership)
 }
 
 // lacksMemory reports whether the controller has refused a change for its limits.state_memory. Only then is

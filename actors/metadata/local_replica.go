@@ -3,6 +3,7 @@ package metadata
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -10,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
 // groupName is the name of the metadata log's group.
@@ -25,7 +25,6 @@ const CoreName = "group-" + groupName
 //	undecided      the node has data, bootstraps, or has joined        awaitingPeers
 //	awaitingPeers  enough peers have responded, or the wait is over    opening: raftactor.Start is sent
 //	opening        the host says that it runs the group                running
-//	running        the host fails a repeated raftactor.Start           opening
 type logPhase uint8
 
 const (
@@ -47,7 +46,7 @@ func (l logState) started() bool { return l.phase != undecided }
 // onStarted starts the metadata log, or finds it running, unless the data directory is empty and there may
 // be other nodes.
 func (a *Actor) onStarted(c *kit.Context) {
-	a.timers.Start(c, resync.Period)
+	c.Every(time.Second, pollPeers{})
 	if !a.links.clustered() {
 		if err := guarded(c, a.data.bootstrapAlone); err != nil {
 			c.Parent().Tell(Removed{Err: err})
@@ -57,7 +56,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	if !a.links.clustered() || a.statuses.own(a.image).state != link.Fresh {
 		a.startLog(c)
 	} else if a.statuses.listening {
-		a.timers.After(c, peerWait, listenExpired{})
+		c.After(peerWait, listenExpired{})
 	}
 	if a.links.clustered() {
 		a.statuses.broadcast(c, a.image)
@@ -76,7 +75,7 @@ func (a *Actor) startLog(c *kit.Context) {
 	a.addresses.sync(c, a.logState)
 	a.search.schedule(c, a.logState)
 	if a.maybeOpenLog(c, false); a.phase == awaitingPeers && !a.data.requiresPeers() {
-		a.timers.After(c, a.data.peerTimeout(), peerWaitExpired{})
+		c.After(a.data.peerTimeout(), peerWaitExpired{})
 	}
 }
 
@@ -129,9 +128,11 @@ func (a *Actor) startGroup(c *kit.Context) {
 // reports its leader, having caught up, and going offline only once, and may have done so while there was
 // no actor.
 func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
-	a.observed.status, a.phase = m.Status, opening
-	if m.Err == nil || m.Status != nil {
+	if a.status = m.Status; m.Err == nil || m.Status != nil {
 		a.phase = running
+	}
+	if a.status != nil && (a.status.Events().Offline != nil || a.options.Current.offline.Load()) {
+		a.publishOffline(c, a.status.Events().Offline)
 	}
 	if errors.Is(m.Err, raftactor.ErrExists) {
 		a.options.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
@@ -149,9 +150,9 @@ func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
 			a.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
 		}
 		if status.CaughtUp {
-			a.catchUp(c)
+			a.onCaughtUp(c)
 		}
-		if !a.observed.informed {
+		if !a.informed {
 			a.lead(c, group.LeaderChanged{Leader: status.Leader, Term: status.Term, Ready: status.Ready})
 		}
 	}
@@ -163,13 +164,30 @@ func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
 	a.publishOffline(c, &m)
 }
 
+// publishOffline tells the parent that the replica is offline, or for nil that it is online.
+func (a *Actor) publishOffline(c *kit.Context, offline *raftactor.Offline) {
+	if offline != nil {
+		c.Guard(func() { a.options.Current.offline.Store(true) })
+		c.Parent().Tell(*offline)
+		return
+	}
+	c.Parent().Tell(raftactor.Online{Group: image.MetadataGroup})
+	c.Guard(func() { a.options.Current.offline.Store(false) })
+}
+
 func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
-	a.observed.informed = true
+	a.informed = true
 	a.lead(c, m)
 }
 
 // lead records the leader of the metadata log.
 func (a *Actor) lead(c *kit.Context, m group.LeaderChanged) {
+	if m.Term > a.leader.Term && a.proposals.open.Len() > 0 {
+		c.After(deposedWait, deposed{m.Term})
+	}
+	if wanted := a.members.wanted; len(wanted.Voters) > 0 && a.status != nil && a.status.Lacks(wanted) {
+		a.core.Tell(wanted) // The group has restarted before it got this.
+	}
 	a.leader = m
 	leader := NoController
 	if m.Leader != 0 {
@@ -178,7 +196,7 @@ func (a *Actor) lead(c *kit.Context, m group.LeaderChanged) {
 	c.Guard(func() { a.options.Current.controller.Store(leader) })
 	a.subscribers.tellReconciler(ControllerChanged{})
 	if leader == NoController && a.links.clustered() {
-		a.timers.After(c, reregisterAfter, checkRegistration{})
+		c.After(reregisterAfter, checkRegistration{})
 	}
 	if a.leader.Ready {
 		a.members.ledTerm = m.Term
@@ -207,7 +225,6 @@ func (a *Actor) catchUp(c *kit.Context) {
 
 // onCaughtUp is called once this replica has applied everything that was committed when it started.
 func (a *Actor) onCaughtUp(c *kit.Context) {
-	a.observed.caughtUp = true
 	a.voterPoll.ask(c)
 	a.catchUp(c)
 	c.Guard(a.options.Current.Addresses.Forget)

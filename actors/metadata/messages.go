@@ -23,6 +23,15 @@ type Submit struct {
 // Refuse implements kit.Request.
 func (m Submit) Refuse(err error) { m.ReplyTo.Tell(Submitted{Token: m.Token, Err: callerError(err)}) }
 
+// Call sends a change to the actor as a kit.Call, whose outcome goes to m.ReplyTo. The actor keeps m.Timeout
+// itself, so timeout may be 0.
+func Call(actor kit.Address, timeout time.Duration, m Submit) {
+	actor.Call(m.ReplyTo, timeout, func(replyTo kit.Address) kit.Request {
+		m.ReplyTo = replyTo
+		return m
+	})
+}
+
 // Submitted answers Submit. Event is what changed, or would have changed, as package controller lists it.
 // protocol.CodeOf gives the Kafka error code of Err. Only REQUEST_TIMED_OUT leaves the outcome unknown.
 type Submitted struct {

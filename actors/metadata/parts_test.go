@@ -5,18 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
-	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -116,7 +112,7 @@ func TestOneBlockOfProducerIDsIsAskedForAtATime(t *testing.T) {
 	if !ids.ask(m) || ids.ask(m) || ids.ask(m) || !ids.stock(7, 1) {
 		t.Error("want a block for the first request, and another if the block is too small")
 	}
-	ids.refuse(nil)
+	ids.refuse()
 	refused := ProducerIDAllocated{Err: errNoProducerIDs}
 	if got := caller.take(); !slices.Equal(got, []any{refused, ProducerIDAllocated{ID: 7}, refused}) {
 		t.Errorf("got %v", got)
@@ -126,41 +122,18 @@ func TestOneBlockOfProducerIDsIsAskedForAtATime(t *testing.T) {
 	}
 }
 
-func TestAnAttemptIsGivenUpAfterSilenceOrANewTerm(t *testing.T) {
-	for _, test := range []struct {
-		term  uint64
-		idle  bool
-		ticks int // 0: never
-	}{{1, true, silentTicks}, {1, false, 0}, {2, false, deposedTicks}} {
-		var changes proposals
-		var s attempts
-		change := &proposal{request: controller.Drain{}, deadline: time.Unix(1, 0)}
-		changes.hold(change)
-		s.add(change, 1, true)
-		got := 0
-		for tick := 1; tick < 10 && got == 0; tick++ {
-			if len(s.review(&changes, test.term, func() bool { return test.idle })) > 0 {
-				got = tick
-			}
-		}
-		if got != test.ticks {
-			t.Errorf("%+v: given up after %d ticks", test, got)
-		}
-	}
-}
-
 func TestAVersionWaitEndsWithTheLastLinkedPeer(t *testing.T) {
 	inTurn(t, func(c *kit.Context) {
 		var caller outbox
 		links := &fixedLinks{up: map[int32]bool{2: true, 3: true, 4: false}}
-		w := versionWaits{links: links.view(), timers: &resync.Timers{}, open: map[uint64]*versionWait{}}
+		w := versionWaits{links: links.view(), open: map[uint64]*versionWait{}}
 		w.begin(c, AwaitPeers{ReplyTo: caller.address()}, imageOf(1, 2, 3, 4), 9)
 		if w.maybeCountPeer(link.Returned{Token: 9}); len(links.sent) != 2 || len(caller) > 0 {
 			t.Errorf("got the calls %v and the early answers %v", links.sent, caller)
 		}
 		w.maybeCountPeer(link.Returned{Token: 9})
-		if w.end(9); len(caller) != 1 || w.timers.IsPending(versionWaitExpired{9}) {
-			t.Errorf("got %v, want one answer and no timer", caller)
+		if w.end(9); len(caller) != 1 {
+			t.Errorf("got %v, want one answer", caller)
 		}
 	})
 }
@@ -237,9 +210,6 @@ func TestAddressesAreSentOnceAndStoredOnlyByAMember(t *testing.T) {
 				t.Errorf("phase %d: got %v and %d writes", phase, host, disk.stores)
 			}
 		}
-		if p.repeat(); len(host) != 2 || host[1].(raftactor.SetPeers).Peers[0].Node != 2 {
-			t.Errorf("got %v, want the address of the missing link again", host)
-		}
 	})
 }
 
@@ -248,7 +218,7 @@ func TestTheSearchAsksOneAddressAtATime(t *testing.T) {
 		discoverer, log := &fixedDiscoverer{}, logState{image: image.New()}
 		options := &Options{Join: []string{"a", "b"}, Current: NewCurrent(), Discoverer: discoverer}
 		s := search{
-			options: options, addresses: &peerAddresses{}, timers: &resync.Timers{}, reasons: map[string]string{},
+			options: options, addresses: &peerAddresses{}, reasons: map[string]string{},
 		}
 		response := discovery.Response{Outcome: discovery.Wait, Reason: "busy"}
 		s.discover(c, log)
@@ -259,7 +229,7 @@ func TestTheSearchAsksOneAddressAtATime(t *testing.T) {
 		for _, address := range options.Join {
 			s.accept(c, log, Discovered{Address: address, Response: response})
 		}
-		if !slices.Equal(discoverer.asked, options.Join) || !s.timers.IsPending(discover{}) ||
+		if !slices.Equal(discoverer.asked, options.Join) || !s.timer.IsSet() ||
 			!strings.Contains(s.joinWaitReason(), "b: busy") {
 			t.Errorf("asked %v, and waits because of %q", discoverer.asked, s.joinWaitReason())
 		}
@@ -286,25 +256,15 @@ func TestTheVotersArePolledUntilAllArePromoted(t *testing.T) {
 		var core outbox
 		current := NewCurrent()
 		current.publish(imageOf(three...))
-		p := voterPoll{links: (&fixedLinks{}).view(), core: core.address(), current: current, timers: &resync.Timers{}}
-		if p.start(c); len(core.take()) != 1 || !p.timers.IsPending(recount{}) {
+		p := voterPoll{links: (&fixedLinks{}).view(), core: core.address(), current: current}
+		if p.start(c); len(core.take()) != 1 || !p.timer.IsSet() {
 			t.Error("there is no poll although no voter is known")
 		}
 		var described group.ReplicaDescribed
 		described.State.Memberships = []group.Membership{{Voters: members(current.Image(), nil).Voters}}
 		p.onReplicaState(c, described)
-		if p.reset(c); len(core) > 0 || p.timers.IsPending(recount{}) {
+		if p.reset(c); len(core) > 0 || p.timer.IsSet() {
 			t.Errorf("got %v after all promotions", core)
 		}
 	})
-}
-
-func TestAReplicaIsNotIdleBeforeItsStatusIsKnown(t *testing.T) {
-	var o observed
-	if o.isIdle() {
-		t.Error("a replica that the host has not started is idle")
-	}
-	if o.status = new(group.Status); !o.isIdle() {
-		t.Error("a replica without entries has some to apply")
-	}
 }

@@ -116,12 +116,3 @@ func (p *peerAddresses) nonMembers(i *image.Image) (nodes []int32) {
 	}
 	return nodes
 }
-
-// repeat tells the Raft host the addresses again if it has no link for one of them.
-func (p *peerAddresses) repeat() {
-	nodes := p.links.Nodes()
-	lacksLink := func(to raftactor.Peer) bool { return to.Address != "" && !slices.Contains(nodes, to.Node) }
-	if slices.ContainsFunc(p.linked.Peers, lacksLink) {
-		p.options.Raft.Tell(p.linked)
-	}
-}

@@ -8,7 +8,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
 // A joining broker registers as a learner of the metadata log and is promoted to a voter later. Until then
@@ -32,7 +31,7 @@ type voterPoll struct {
 	links   peerLinks
 	core    kit.Address // the Raft group
 	current *Current
-	timers  *resync.Timers
+	timer   kit.Alarm // sends recount
 	pause   time.Duration
 }
 
@@ -62,12 +61,12 @@ func (p *voterPoll) start(c *kit.Context) {
 
 // reset polls at once and resets the backoff. It is called after events that may lead to a promotion.
 func (p *voterPoll) reset(c *kit.Context) {
-	p.timers.Cancel(recount{})
+	p.timer.Stop()
 	p.pause = 0
 	p.onRecount(c)
 }
 
-// onRecount polls if a promotion is pending. The next poll does not wait for the reply, which may be lost.
+// onRecount polls if a promotion is pending.
 func (p *voterPoll) onRecount(c *kit.Context) {
 	if p.awaitVotes(c) {
 		p.ask(c)
@@ -77,9 +76,9 @@ func (p *voterPoll) onRecount(c *kit.Context) {
 // awaitVotes schedules the next poll if a promotion is pending, and reports whether one is.
 func (p *voterPoll) awaitVotes(c *kit.Context) bool {
 	missing := len(p.current.PendingVoters()) > 0
-	if missing && !p.timers.IsPending(recount{}) {
+	if missing && !p.timer.IsSet() {
 		p.pause = recountBackoff.Next(p.pause)
-		p.timers.After(c, p.pause, recount{})
+		p.timer.Set(c, p.pause, recount{})
 	}
 	return missing
 }

@@ -95,13 +95,11 @@ func (p *producerIDs) stock(first, count int64) (needBlock bool) {
 	return needBlock
 }
 
-// refuse fails the waiting requests, except for a request at which the actor has failed. The next request
+// refuse fails the waiting requests. The next request
 // tries again.
-func (p *producerIDs) refuse(failed any) {
+func (p *producerIDs) refuse() {
 	for _, message := range p.waiting.Take() {
 		m := message.(AllocateProducerID)
-		if !isAnswered(failed, m.ReplyTo, m.Token) {
-			m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, Err: errNoProducerIDs})
-		}
+		m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, Err: errNoProducerIDs})
 	}
 }

@@ -42,7 +42,7 @@ type proposal struct {
 	sendsStored bool        // isStored is forwarded too: see lacksMemory
 	confirming  bool        // awaits a leadership check: see disk_replacement.go
 	checksDisk  bool        // awaits DiskReplacementChecked: see disk_replacement.go
-	attempt     *attempt    // nil unless an answer is due: see unanswered.go
+	forwardedIn uint64      // the term in which it was forwarded, while that answer is due; otherwise 0
 	doubtful    bool        // an abandoned attempt may have made the change
 	gone        bool        // it has timed out
 	neededSince time.Time   // since when the quorum needs the leaving broker: see unregister.go
@@ -118,7 +118,7 @@ func (p *proposals) hold(change *proposal) bool {
 // takeAnswered removes the change whose attempt has been answered, and reports whether it was still open.
 func (p *proposals) takeAnswered(token uint64) (change *proposal, open bool) {
 	if change, open = p.open.Take(token); open {
-		change.attempt = nil
+		change.forwardedIn = 0
 	}
 	return change, open
 }

@@ -64,7 +64,7 @@ func (a *Actor) onRejoin(c *kit.Context) {
 func (a *Actor) join(c *kit.Context) {
 	s := &a.membership
 	switch {
-	case s.underWay || a.timers.IsPending(rejoin{}):
+	case s.underWay || a.nextJoin.IsSet():
 	case a.started() && a.image.ClusterID() == "": // brokers register only with a cluster
 		s.underWay = a.leader.Ready && a.form(c)
 	case !a.started() && !a.statuses.decide(a.links.reached()).join: // it may yet bootstrap a cluster
@@ -122,7 +122,7 @@ func (a *Actor) onJoined(c *kit.Context, step purpose, event image.Event, err er
 		if protocol.CodeOf(err) == protocol.BrokerNotAvailable {
 			s.why = err.Error()
 		}
-		a.timers.After(c, s.pause, rejoin{})
+		a.nextJoin.Set(c, s.pause, rejoin{})
 	case step == forRegistering && slices.Equal(s.proposed, s.endpoints):
 		s.joined, s.pause = true, 0
 		c.Log().Info().Str("cluster", a.image.ClusterID()).Msg("broker registered")

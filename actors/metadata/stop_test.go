@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor"
@@ -17,11 +18,11 @@ import (
 // was not begun of what was not.
 func TestWhoWaitsIsAnsweredWhenTheActorGoes(t *testing.T) {
 	s := joined(t)
-	s.submit(1, 0)
+	Call(s.metadata, 0, Submit{Request: controller.Drain{}, ReplyTo: s.caller.Address, Token: 1})
 	s.next()
-	s.metadata.Tell(AllocateProducerID{ReplyTo: s.caller.Address, Token: 2})
+	s.metadata.Call(s.caller.Address, 0, func(to kit.Address) kit.Request { return AllocateProducerID{to, 2} })
 	s.next()
-	s.metadata.Tell(DescribeQuorum{ReplyTo: s.caller.Address, Token: 3})
+	s.metadata.Call(s.caller.Address, 0, func(to kit.Address) kit.Request { return DescribeQuorum{to, 3} })
 	s.lead(false)
 	s.submit(4, 0)
 	s.caller.ExpectNone(t)
@@ -40,8 +41,7 @@ func TestWhoWaitsIsAnsweredWhenTheActorGoes(t *testing.T) {
 		}
 	}
 	want := map[uint64]protocol.Code{
-		1: protocol.RequestTimedOut, 2: protocol.CoordinatorLoadInProgress, 3: protocol.NotController,
-		4: protocol.NotController,
+		1: protocol.RequestTimedOut, 2: protocol.RequestTimedOut, 3: protocol.RequestTimedOut, 4: protocol.NotController,
 	}
 	for token, code := range want {
 		if got[token] != code {
@@ -57,23 +57,6 @@ func stop(s *stage) {
 	s.system.Stop(s.metadata)
 	if got := kittest.Expect[kit.Terminated](s.t, s.parent, time.Second); !got.Who.Equal(s.metadata) {
 		s.t.Fatalf("got %+v", got)
-	}
-}
-
-func TestOnlyTheCallerOfTheFailedMessageIsLeftOut(t *testing.T) {
-	s := newStage(t)
-	failed := Submit{ReplyTo: s.caller.Address, Token: 5}
-	for _, one := range []struct {
-		replyTo kit.Address
-		token   uint64
-		want    bool
-	}{{s.caller.Address, 5, true}, {s.caller.Address, 6, false}, {s.core.Address, 5, false}} {
-		if got := isAnswered(failed, one.replyTo, one.token); got != one.want {
-			t.Errorf("got %v for %v of %v", got, one.token, one.replyTo)
-		}
-	}
-	if isAnswered(nil, s.caller.Address, 5) || isAnswered(tick{}, s.caller.Address, 5) {
-		t.Error("got somebody left out of a life without failure")
 	}
 }
 

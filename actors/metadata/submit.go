@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"errors"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -76,8 +77,7 @@ func (a *Actor) send(c *kit.Context, change *proposal) {
 
 // tellGroup makes one attempt at the local Raft group.
 func (a *Actor) tellGroup(c *kit.Context, change *proposal, request any) {
-	a.attempts.add(change, a.leader.Term, false)
-	a.core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: change.token})
+	group.Call(a.core, 0, group.Propose{Request: request, ReplyTo: c.Self(), Token: change.token})
 }
 
 // onProposed completes a change, or queues it again if it did not enter the log.
@@ -88,6 +88,8 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	case !open: // its deadline came first
 	case notBegun(m.Err):
 		a.retry(c, change)
+	case errors.Is(m.Err, kit.ErrOutcomeUnknown):
+		a.onOutcomeUnknown(c, change)
 	case m.Err != nil:
 		a.settle(c, change, event, callerError(m.Err))
 	case change.confirming: // A quorum has confirmed that this node leads.
@@ -111,8 +113,8 @@ func (a *Actor) retry(c *kit.Context, change *proposal) {
 		return
 	}
 	a.proposals.requeue(change)
-	if !a.timers.IsPending(flush{}) {
-		a.timers.After(c, retryAfter, flush{})
+	if !a.nextFlush.IsSet() {
+		a.nextFlush.Set(c, retryAfter, flush{})
 	}
 }
 
@@ -152,11 +154,10 @@ func (a *Actor) onTick(c *kit.Context) {
 // arm makes the timer go off at the earliest deadline.
 func (a *Actor) arm(c *kit.Context) {
 	next := a.proposals.open.Next()
-	if next.IsZero() || a.timers.IsPending(tick{}) && !next.Before(a.timerAt) {
+	if next.IsZero() || a.timer.IsSet() && !next.Before(a.timerAt) {
 		return
 	}
-	a.timers.Cancel(tick{})
-	a.timers.After(c, max(next.Sub(c.Now()), 0), tick{})
+	a.timer.Set(c, max(next.Sub(c.Now()), 0), tick{})
 	a.timerAt = next
 }
 
@@ -170,7 +171,7 @@ func (a *Actor) onAllocate(c *kit.Context, m AllocateProducerID) {
 func (a *Actor) allocateBlock(c *kit.Context) {
 	block := controller.AllocateProducerIDs{Broker: a.options.NodeID, Count: blockSize}
 	if !a.proposeOwn(c, forProducerIDs, block) {
-		a.ids.refuse(nil)
+		a.ids.refuse()
 	}
 }
 
@@ -178,7 +179,7 @@ func (a *Actor) onBlock(c *kit.Context, event image.Event, err error) {
 	block, is := event.(image.ProducerIDsAllocated)
 	if err != nil || !is {
 		c.Log().Warn().Err(err).Msg("cannot allocate producer ids")
-		a.ids.refuse(nil)
+		a.ids.refuse()
 		return
 	}
 	if a.ids.stock(firstIDOf(block.First), block.Count) {

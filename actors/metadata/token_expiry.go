@@ -13,8 +13,8 @@ const sweepEvery = time.Minute
 
 // watchTokens starts the sweep timer if there are tokens and this broker is the controller.
 func (a *Actor) watchTokens(c *kit.Context) {
-	if a.leader.Ready && a.image.Tokens().Len() > 0 && !a.timers.IsPending(sweep{}) {
-		a.timers.After(c, sweepEvery, sweep{})
+	if a.leader.Ready && a.image.Tokens().Len() > 0 && !a.nextSweep.IsSet() {
+		a.nextSweep.Set(c, sweepEvery, sweep{})
 	}
 }
 

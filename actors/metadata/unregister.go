@@ -141,8 +141,8 @@ func (a *Actor) continueRemoval(c *kit.Context, m group.MembersDescribed) {
 	case votes && needed != nil:
 		a.end(c, change, needed)
 	case votes || !m.Settled:
-		a.timers.After(c, retryAfter, leave{m.Token})
+		c.After(retryAfter, leave{m.Token})
 	default:
-		a.core.Tell(group.Propose{Request: change.request, ReplyTo: c.Self(), Token: m.Token})
+		group.Call(a.core, 0, group.Propose{Request: change.request, ReplyTo: c.Self(), Token: m.Token})
 	}
 }

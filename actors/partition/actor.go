@@ -2,8 +2,10 @@ package partition
 
 import (
 	"errors"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -15,7 +17,7 @@ type Actor struct {
 	options     *Options
 	waiters     waiters
 	known       group.LeaderChanged // the last leader change that the group reported
-	unstarted   int                 // how often Missed has found the group not started
+	pause       time.Duration       // before the last repetition of a request to the Raft host
 	untruncated bool                // a truncation has failed
 	deleting    bool
 	keepLog     bool // the log is kept when the replica is deleted
@@ -65,16 +67,14 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onOffline(c, m)
 	case raftactor.Online:
 		a.setOffline(c, false)
-	case missed:
-		a.onMissed(c, m)
+	case retry:
+		a.onStarted(c)
 	case truncate:
 		a.onTruncate(c)
 	case Delete:
 		a.onDelete(c, m)
 	case raftactor.Stopped:
 		a.onGroupStopped(c, m)
-	case kit.Stopping:
-		a.waiters.wakeAll()
 	}
 }
 
@@ -86,7 +86,6 @@ func (a *Actor) onStarted(c *kit.Context) {
 	}
 	replica, options := a.replica, a.options
 	c.Guard(func() {
-		replica.started.Store(false)
 		replica.stopped.Store(false)
 		replica.holding.Store(false)
 	})
@@ -122,10 +121,12 @@ func (a *Actor) onTruncate(c *kit.Context) {
 // onGroupStarted sends a newly started group the target membership that arrived before it ran. If the group
 // was running before this actor, it requests the leader and membership, whose events it may have missed.
 func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
-	c.Guard(func() {
-		a.replica.status.Store(m.Status)
-		a.replica.started.Store(m.Err == nil || m.Status != nil)
-	})
+	c.Guard(func() { a.replica.status.Store(m.Status) })
+	if m.Status == nil {
+		a.retryLater(c)
+	} else if !a.deleting {
+		a.setOffline(c, m.Status.Events().Offline != nil)
+	}
 	switch {
 	case m.Err == nil:
 		a.tellMembers()
@@ -136,6 +137,14 @@ func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 		c.Log().Warn().Err(m.Err).Str("topic", a.replica.Topic).Int32("partition", a.replica.Partition).
 			Msg("cannot start replica")
 	}
+}
+
+// retry is the timer message at which the actor asks the Raft host again to start or to stop the group.
+type retry struct{}
+
+func (a *Actor) retryLater(c *kit.Context) {
+	a.pause = backoff.Policy{Min: time.Second, Max: 16 * time.Second}.Next(a.pause)
+	c.After(a.pause, retry{})
 }
 
 // onDescribed applies the group's described status. It ignores the described leader if a LeaderChanged has
@@ -172,7 +181,6 @@ func (a *Actor) onUnwait(c *kit.Context, m Unwait) {
 func (a *Actor) onAdvanced(c *kit.Context) {
 	if view := a.replica.View(); view != nil {
 		a.waiters.passed(view.End(), view.LastStable())
-		c.Guard(func() { a.replica.wokenAt.Store(int64(view.End())) })
 	}
 	a.unwatch(c)
 }
@@ -199,7 +207,7 @@ func (a *Actor) tellMembers() {
 // onLeaderChanged publishes the new leader. A replica that has just become the leader gets the intended
 // members again: the group may have been rebuilt since it got them.
 func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
-	if m.Leader == a.replica.ID && a.known.Leader != m.Leader {
+	if m.Leader == a.replica.ID && a.known.Leader != m.Leader || a.replica.GroupLacksTarget() {
 		a.tellMembers()
 	}
 	a.known = m
@@ -268,8 +276,9 @@ func (a *Actor) clearLeader(c *kit.Context) {
 // and the next start finds the directory as a stray.
 func (a *Actor) onGroupStopped(c *kit.Context, m raftactor.Stopped) {
 	err := m.Err
-	if errors.Is(err, kit.ErrStopped) {
-		return // The group may still run, and the manager repeats Delete.
+	if kit.IsGone(err) { // The group may still run.
+		a.retryLater(c)
+		return
 	}
 	if errors.Is(err, raftactor.ErrDiskFailed) {
 		err = nil // If the disk ever returns, the group and its files are strays.

@@ -36,6 +36,7 @@ func (w *waiters) add(m Wait) bool {
 	key := waiterKey{m.ReplyTo.ID(), m.Token}
 	one := waiter{key: key, offset: m.Offset, stable: m.Stable, replyTo: m.ReplyTo}
 	if place, known := w.index[key]; known {
+		w.queue[place].replyTo.CancelCall()
 		w.queue[place] = one
 		return true
 	}
@@ -58,6 +59,7 @@ func (w *waiters) remove(m Unwait) {
 		return
 	}
 	delete(w.index, key)
+	w.queue[place].replyTo.CancelCall()
 	w.queue[place] = waiter{gone: true}
 	if len(w.queue) > 2*len(w.index)+slackWaiters {
 		w.wakeIf(func(*waiter) bool { return false })

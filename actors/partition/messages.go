@@ -112,6 +112,14 @@ func (w Wait) woken() Woken { return Woken{Token: w.Token, Offset: w.Offset} }
 // Refuse wakes the caller if the replica's actor is gone. The caller then looks up the replica again.
 func (w Wait) Refuse(error) { w.ReplyTo.Tell(w.woken()) }
 
+// Await sends the replica's actor a Wait as a kit.Call, so that Woken also comes if that actor is replaced.
+func (r *Replica) Await(m Wait) {
+	r.Waiters.Call(m.ReplyTo, 0, func(replyTo kit.Address) kit.Request {
+		m.ReplyTo = replyTo
+		return m
+	})
+}
+
 // Unwait cancels a Wait.
 type Unwait struct {
 	ReplyTo kit.Address

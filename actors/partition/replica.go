@@ -219,6 +219,13 @@ func (r *Replica) removeLog(fs vfs.FS) error {
 	return partitionlog.Remove(fs, r.Dir, r.TopicID)
 }
 
+// GroupLacksTarget reports whether the Raft group has another target membership than the replica, as it may
+// after a restart.
+func (r *Replica) GroupLacksTarget() bool {
+	want, status := r.Want(), r.status.Load()
+	return want != nil && status != nil && status.Lacks(*want)
+}
+
 // wake tells the replica's actor that the high watermark moved, if anybody waits.
 //
 // No wake-up is lost: the machine publishes the view and then reads watched; the actor sets watched and

@@ -177,7 +177,7 @@ func (a *Actor) call(
 
 // submit sends a request to the controller.
 func (a *Actor) submit(c *kit.Context, request any, then func(*kit.Context, response)) {
-	a.options.Metadata.Tell(metadata.Submit{
+	metadata.Call(a.options.Metadata, 0, metadata.Submit{
 		Request: request, Timeout: callTimeout, ReplyTo: c.Self(), Token: a.expect(c, then),
 	})
 }
@@ -214,6 +214,6 @@ func (a *Actor) onStopping() {
 		one.finish(Snapshot{}, kit.ErrStopped)
 	}
 	for _, one := range a.appends {
-		one.fail(kit.ErrStopped)
+		one.fail(kit.ErrOutcomeUnknown)
 	}
 }

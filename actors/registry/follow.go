@@ -63,7 +63,7 @@ func (a *Actor) onPoll(c *kit.Context) {
 // watchReplica asks the local replica, if there is one, to report its next record.
 func (a *Actor) watchReplica(c *kit.Context) {
 	if replica := a.options.replica(a.log.group); replica != nil {
-		replica.Waiters.Tell(partition.Wait{Offset: a.log.next, Stable: true, ReplyTo: c.Self()})
+		replica.Await(partition.Wait{Offset: a.log.next, Stable: true, ReplyTo: c.Self()})
 	}
 }
 

@@ -70,8 +70,6 @@ func (s *logServer) Receive(c *kit.Context) {
 		s.onProposed(c, m)
 	case priorityExpired:
 		s.onPriorityExpired(c)
-	case kit.Stopping:
-		s.onStopping()
 	}
 }
 
@@ -174,7 +172,7 @@ func (s *logServer) propose(c *kit.Context, p proposal, request any) {
 	}
 	s.lastToken++
 	s.proposals.Add(s.lastToken, p, c.Now().Add(RequestTimeout))
-	p.replica.Core.Tell(group.Propose{
+	group.Call(p.replica.Core, 0, group.Propose{
 		Request: request, Group: p.replica.Group, ReplyTo: c.Self(), Token: s.lastToken,
 	})
 }
@@ -219,11 +217,5 @@ func (s *logServer) dequeue(c *kit.Context, node int32) {
 func (s *logServer) onPriorityExpired(c *kit.Context) {
 	if len(s.contenders) > 0 {
 		s.dequeue(c, s.contenders[0])
-	}
-}
-
-func (s *logServer) onStopping() {
-	for _, p := range s.proposals.Drain() {
-		p.call.Refuse(kit.ErrStopped)
 	}
 }

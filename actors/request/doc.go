@@ -10,7 +10,7 @@
 // Each handler authorizes the client itself (authorization.go), once it knows which resources a request
 // concerns. Nothing is checked unless ACLs are enforced.
 //
-// lost_messages.go has the checks that find a lost request, reply or timer. redirect.go says which requests a
+// redirect.go says which requests a
 // stalled node leaves to others. leader_hints.go decides which leaders a response names. handover.go
 // says which clients go to a standby that has taken over.
 //

@@ -56,9 +56,7 @@ type Actor struct {
 	conf        []byte
 	restored    uint64 // highest index of a restored snapshot that is not settled, or 0
 
-	run      run
-	received uint64 // see Apply.Preceding
-	chunks   uint64 // of the current snapshot transfer
+	run run
 
 	unreadable *wal.Checkpoint // what a substitute stands for, or nil
 	copied     *finishedCopy   // nil until a recopy is complete
@@ -94,7 +92,7 @@ func (a *Actor) open() {
 // close ends the applier, possibly after a panic in the middle of a turn: then the run has the waiters that
 // were not answered, and nobody else knows them.
 func (a *Actor) close() {
-	a.run.refuse(kit.ErrStopped)
+	a.run.refuse(kit.ErrOutcomeUnknown)
 	if a.copied != nil {
 		a.copied.closed.Store(true)
 	}
@@ -123,7 +121,6 @@ func (a *Actor) handle(message any) {
 	case janitor.Capture:
 		a.capture(m)
 	case janitor.Checkpointed:
-		a.received++
 		a.checkpointed(m)
 	case Have:
 		a.have(m)
@@ -136,7 +133,6 @@ func (a *Actor) handle(message any) {
 	case DiscardRecopy:
 		a.recopier().DiscardRecopy()
 	case Position:
-		a.received++
 		a.position(m)
 	default:
 		panic(fmt.Sprintf("BUG: got message %T, want one that an applier receives", message))
@@ -147,10 +143,6 @@ func (a *Actor) handle(message any) {
 // that index. An Apply that a snapshot's Position has overtaken leaves index and membership alone; a
 // checkpoint with its older values would undo the snapshot.
 func (a *Actor) gather(c *kit.Context, m Apply) {
-	if a.received < m.Preceding {
-		panic(fmt.Errorf("a message of the group was lost after index %d", a.index))
-	}
-	a.received++
 	a.run.add(m)
 	if m.Index > a.index {
 		a.index, a.term = m.Index, m.Term

@@ -185,8 +185,8 @@ func TestAMachineThatCannotBeCapturedFails(t *testing.T) {
 	b := newBench(t)
 	b.machine.err = errors.New("disk")
 	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.caller.Address})
-	if got := kittest.Expect[janitor.Captured](t, b.caller, second); !errors.Is(got.Err, kit.ErrStopped) {
-		t.Fatalf("got %+v, want ErrStopped, after which the janitor asks the next incarnation", got)
+	if got := kittest.Expect[janitor.Captured](t, b.caller, second); !errors.Is(got.Err, kit.ErrOutcomeUnknown) {
+		t.Fatalf("got %+v, want ErrOutcomeUnknown, after which the janitor asks the next incarnation", got)
 	}
 	b.caller.ExpectNone(t)
 	b.wantCalls("open old true", "capture", "close")
@@ -209,7 +209,7 @@ func TestAFailedMachineLeavesNobodyWaiting(t *testing.T) {
 			tokens := map[uint64]int{}
 			for _, m := range b.caller.All() {
 				answer := m.(Proposed)
-				if !errors.Is(answer.Err, ErrLostLeadership) || !errors.Is(answer.Err, kit.ErrStopped) {
+				if !errors.Is(answer.Err, ErrLostLeadership) || !errors.Is(answer.Err, kit.ErrOutcomeUnknown) {
 					t.Errorf("got %+v, want an unknown outcome", answer)
 				}
 				tokens[answer.Token]++

@@ -33,9 +33,6 @@ type Apply struct {
 	Index, Term uint64 // of the last entry of the log that is covered, which may be one of Raft's own
 	ConfState   []byte // the membership as of Index, if it changed
 	Lead        uint64 // this replica leads this term, and Index is the term's first entry; 0 otherwise
-	// Preceding counts the Apply, Position and janitor.Checkpointed messages that the group has sent before. An
-	// applier that has received fewer fails, so that it never skips entries.
-	Preceding uint64
 	// Silent says that the group needs no Applied, and finds the index in Config.Progress.
 	Silent bool
 }

@@ -1,8 +1,6 @@
 package applier
 
 import (
-	"fmt"
-
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
@@ -50,14 +48,20 @@ type SnapshotOpened struct {
 // IsReply implements kit.Reply.
 func (SnapshotOpened) IsReply() {}
 
+// Discard implements kit.Holder.
+func (m SnapshotOpened) Discard() {
+	if m.Source != nil {
+		m.Source.Close()
+	}
+}
+
 // Take passes one snapshot chunk to Snapshotter.Restore. The response is Taken.
 type Take struct {
-	Recopy    bool // it concerns the copy of a Recopier
-	Chunk     []byte
-	First     bool
-	Preceding uint64 // the number of earlier chunks; the applier refuses a chunk after a gap
-	ReplyTo   kit.Address
-	Token     uint64
+	Recopy  bool // it concerns the copy of a Recopier
+	Chunk   []byte
+	First   bool
+	ReplyTo kit.Address
+	Token   uint64
 }
 
 // Refuse implements kit.Request.
@@ -102,7 +106,6 @@ type Position struct {
 }
 
 func (a *Actor) have(m Have) {
-	a.chunks = 0
 	if m.Recopy {
 		have, position, err := a.recopier().RecopyHave()
 		m.ReplyTo.Tell(Held{Token: m.Token, Have: have, Position: position, Err: err})
@@ -121,14 +124,6 @@ func (a *Actor) openSnapshot(m OpenSnapshot) {
 }
 
 func (a *Actor) take(m Take) {
-	if m.First {
-		a.chunks = 0
-	}
-	if a.chunks < m.Preceding {
-		m.Refuse(fmt.Errorf("chunk %d of the snapshot was lost", a.chunks))
-		return
-	}
-	a.chunks++
 	restore := a.machine.Restore
 	if m.Recopy {
 		restore = a.recopier().RecopyRestore

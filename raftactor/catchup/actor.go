@@ -8,7 +8,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/applier"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -69,14 +68,9 @@ func Spec(config Config) kit.Spec {
 type Actor struct {
 	config   Config
 	stream   applier.Stream
-	feed     *feed  // nil until the stream is open
-	received uint64 // messages of the feed
-	timers   resync.Timers
-	admitted bool
 	header   header
 	chunks   int // chunks sent to the applier
 	taken    int // chunks that the applier has restored
-	steps    int // calls of FinishRecopy that needed another
 	position uint64
 	ended    bool
 	refusal  error // why the machine takes no more chunks, or nil
@@ -85,7 +79,6 @@ type Actor struct {
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
-	a.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
@@ -110,37 +103,18 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-// Waiting implements kit.Waiter.
-func (a *Actor) Waiting() (what string, position uint64) {
-	switch {
-	case a.reported:
-		return "the group", 0
-	case !a.admitted || a.refusal != nil:
-	case a.feed == nil || a.taken < a.chunks || a.ended:
-		return "the applier", uint64(a.taken + a.steps)
-	case a.received < a.feed.sent.Load():
-		return "a chunk that has arrived", a.received
-	}
-	return "", 0
-}
-
 func (a *Actor) onStarted(c *kit.Context) {
 	self, admission := c.Self(), a.config.Admission
 	c.OnReplace(func() { admission.Tell(Leave{self}) })
 	admission.Tell(Enter{Who: self, Group: a.config.Group})
 }
 
-// onAdmitted starts the transfer. The host repeats Admitted while the transfer runs.
 func (a *Actor) onAdmitted(c *kit.Context) {
-	if !a.admitted {
-		a.admitted = true
-		a.timers.Start(c, resync.Period)
-		a.config.Applier.Tell(applier.Have{Recopy: a.config.Recopy, ReplyTo: c.Self()})
-	}
+	a.config.Applier.Tell(applier.Have{Recopy: a.config.Recopy, ReplyTo: c.Self()})
 }
 
 func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
-	if errors.Is(m.Err, kit.ErrStopped) { // The machine has not seen the request, so the next one may succeed.
+	if kit.IsGone(m.Err) { // The machine has not refused the request, so the next one may succeed.
 		a.reportDone(c, Done{Err: m.Err})
 		return
 	}
@@ -152,12 +126,12 @@ func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 		a.finish(c)
 		return
 	}
-	a.feed = &feed{actor: c.Self()}
+	to := feed{c.Self()}
 	c.Guard(func() {
 		if a.config.Pull == nil {
-			a.stream = startReading(a.config, m.Have, a.feed)
+			a.stream = startReading(a.config, m.Have, to)
 		} else {
-			a.stream = a.config.Pull(a.config.From, a.config.Group, m.Have, a.feed.arrived, a.feed.ended)
+			a.stream = a.config.Pull(a.config.From, a.config.Group, m.Have, to.arrived, to.ended)
 		}
 		c.OnReplace(a.stream.Close)
 	})
@@ -172,20 +146,12 @@ func (a *Actor) onRefused(c *kit.Context, err error) {
 	if a.refusal == nil {
 		a.close(c)
 		a.stream, a.refusal = nil, err
-		a.timers.After(c, refusedFor, refusalEnded{})
+		c.After(refusedFor, refusalEnded{})
 	}
-}
-
-// accept reports whether to handle a message of the feed. A gap ends the transfer.
-func (a *Actor) accept(c *kit.Context, number uint64) bool {
-	if a.received++; a.received != number {
-		a.reportDone(c, Done{Err: fmt.Errorf("chunk %d of the stream was lost", a.received)})
-	}
-	return a.refusal == nil && !a.reported
 }
 
 func (a *Actor) onArrived(c *kit.Context, m arrived) {
-	if !a.accept(c, m.number) {
+	if a.refusal != nil || a.reported {
 		return
 	}
 	if a.chunks == 0 && a.header.index == 0 {
@@ -201,7 +167,7 @@ func (a *Actor) onArrived(c *kit.Context, m arrived) {
 		return
 	}
 	a.config.Applier.Tell(applier.Take{
-		Chunk: m.chunk, First: a.chunks == 0, Preceding: uint64(a.chunks),
+		Chunk: m.chunk, First: a.chunks == 0,
 		ReplyTo: c.Self(), Token: uint64(a.chunks), Recopy: a.config.Recopy,
 	})
 	a.chunks++
@@ -225,7 +191,7 @@ func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
 }
 
 func (a *Actor) onEnded(c *kit.Context, m ended) {
-	if !a.accept(c, m.number) {
+	if a.refusal != nil || a.reported {
 		return
 	}
 	if m.err != nil {
@@ -252,7 +218,6 @@ func (a *Actor) finish(c *kit.Context) {
 
 func (a *Actor) onFinished(c *kit.Context, m applier.Finished) {
 	if a.config.Recopy && m.Err == nil && m.Machine == nil {
-		a.steps++
 		a.finish(c)
 		return
 	}

@@ -38,15 +38,3 @@ func (q *AdmissionQueue) admit() {
 		next.Tell(Admitted{})
 	}
 }
-
-// Resync makes up for a lost Leave or Admitted.
-func (q *AdmissionQueue) Resync() {
-	for _, who := range slices.Clone(q.running) {
-		select {
-		case <-who.Done():
-			q.Leave(who)
-		default:
-			who.Tell(Admitted{})
-		}
-	}
-}

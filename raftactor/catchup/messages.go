@@ -22,14 +22,12 @@ type Leave struct{ Who kit.Address }
 
 // arrived brings a chunk from the reader.
 type arrived struct {
-	chunk  []byte
-	number uint64
+	chunk []byte
 }
 
 // ended reports the end of the snapshot, or the error that stopped the transfer.
 type ended struct {
-	err    error
-	number uint64
+	err error
 }
 
 // refusalEnded says that refusedFor has passed.

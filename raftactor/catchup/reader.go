@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/kit"
 )
@@ -17,7 +16,7 @@ type stream struct {
 	credits chan struct{}
 }
 
-func startReading(config Config, have []byte, actor *feed) *stream {
+func startReading(config Config, have []byte, actor feed) *stream {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &stream{cancel: cancel, credits: make(chan struct{}, window)}
 	go s.run(ctx, config, have, actor)
@@ -30,7 +29,7 @@ func (s *stream) More() { s.credits <- struct{}{} }
 // Close implements applier.Stream.
 func (s *stream) Close() { s.cancel() }
 
-func (s *stream) run(ctx context.Context, config Config, have []byte, actor *feed) {
+func (s *stream) run(ctx context.Context, config Config, have []byte, actor feed) {
 	defer func() {
 		if reason := recover(); reason != nil {
 			actor.ended(fmt.Errorf("snapshot reader panicked: %v", reason))
@@ -40,7 +39,7 @@ func (s *stream) run(ctx context.Context, config Config, have []byte, actor *fee
 }
 
 // read returns nil at the end of the state.
-func (s *stream) read(ctx context.Context, config Config, have []byte, actor *feed) error {
+func (s *stream) read(ctx context.Context, config Config, have []byte, actor feed) error {
 	source, err := config.Open(ctx, config.From, config.Group, have)
 	if err != nil {
 		return err
@@ -63,12 +62,9 @@ func (s *stream) read(ctx context.Context, config Config, have []byte, actor *fe
 	}
 }
 
-// feed numbers the messages of a stream, so that the actor notices a lost one.
-type feed struct {
-	actor kit.Address
-	sent  atomic.Uint64
-}
+// feed passes the chunks and the end of a stream to the actor.
+type feed struct{ actor kit.Address }
 
-func (f *feed) arrived(chunk []byte) { f.actor.Tell(arrived{chunk, f.sent.Add(1)}) }
+func (f feed) arrived(chunk []byte) { f.actor.Tell(arrived{chunk}) }
 
-func (f *feed) ended(err error) { f.actor.Tell(ended{err, f.sent.Add(1)}) }
+func (f feed) ended(err error) { f.actor.Tell(ended{err}) }

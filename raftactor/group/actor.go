@@ -62,12 +62,10 @@ type Actor struct {
 	appendRefused atomic.Bool            // see walactor.Append
 	generation    uint64                 // the group's generation in the WAL
 	catchup       kit.Address            // the running snapshot transfer; zero if there is none
-	handed        uint64                 // see applier.Apply.Preceding
 	progress      *atomic.Uint64         // see applier.Config
-	loads         loads
-	adoptPause    time.Duration // before Config.Adoptable is asked again; 0 if it never had to be
-	failedSources int           // see nextSource
-	recopy        *recopy       // nil unless the replica is being copied again
+	adoptPause    time.Duration          // before Config.Adoptable is asked again; 0 if it never had to be
+	failedSources int                    // see nextSource
+	recopy        *recopy                // nil unless the replica is being copied again
 }
 
 // Spec returns the actor of a group, to be spawned by the host. A failure of the applier escalates to this
@@ -134,12 +132,7 @@ func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
 }
 
 func (a *Actor) handle(c *kit.Context, message any) {
-	if _, is := message.(HostEvent); is {
-		c.Guard(func() { a.config.Status.hostEvents.Add(1) })
-	}
 	switch m := message.(type) {
-	case Check:
-		a.check(c, m)
 	case walactor.Loaded:
 		a.loaded(c, m)
 	case adoptAgain:
@@ -236,18 +229,12 @@ func (a *Actor) tellCore(c *kit.Context, message any) {
 // load asks for the durable state of this group, or of a former one. See the package comment for why it comes
 // after the appends of an earlier unit of this name.
 func (a *Actor) load(c *kit.Context, group wal.GroupID) {
-	a.loads.sent++
-	a.config.WAL.Tell(walactor.Load{
-		Group:   group,
-		ReplyTo: c.Self(),
-		Token:   token(a.config.Incarnation, 0),
+	a.config.WAL.Call(c.Self(), 0, func(replyTo kit.Address) kit.Request {
+		return walactor.Load{Group: group, ReplyTo: replyTo, Token: token(a.config.Incarnation, 0)}
 	})
 }
 
 func (a *Actor) loaded(c *kit.Context, m walactor.Loaded) {
-	if !a.noteLoaded(m) {
-		return
-	}
 	own := m.Group == a.config.Group
 	if own {
 		a.generation = max(a.generation, m.Generation) // the response to an earlier Load may arrive late
@@ -359,7 +346,6 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	c.Guard(func() {
 		a.config.Status.checkpoint.Store(state.Checkpoint.Index)
 		a.config.Status.progress.Store(a.progress)
-		a.config.Status.loaded.Store(true)
 	})
 	a.applier = c.Spawn(applier.Name, applier.Spec(applier.Config{
 		Group: a.config.Group, Incarnation: a.config.Incarnation, Open: a.config.Open,
@@ -391,7 +377,6 @@ func (a *Actor) checkpointed(c *kit.Context, m janitor.Checkpointed) {
 	}
 	if a.core != nil && m.Index >= bootstrapIndex {
 		c.Guard(func() { a.config.Status.checkpoint.Store(m.Index) })
-		a.handed++
 		a.applier.Tell(m)
 	}
 }
@@ -469,7 +454,6 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	}
 	a.send(c, effects)
 	for _, one := range effects.Positions {
-		a.handed++
 		a.applier.Tell(applier.Position{Index: one.Index, Term: one.Term, ConfState: one.ConfState})
 	}
 	for _, one := range effects.Installs {
@@ -477,8 +461,6 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	}
 	for i, one := range effects.Applies {
 		effects.Applies[i] = applier.Apply{}
-		one.Preceding = a.handed
-		a.handed++
 		a.applier.Tell(one)
 	}
 	for i, one := range effects.Answers {
@@ -517,7 +499,7 @@ func (a *Actor) stop() {
 	}
 	if a.core != nil {
 		a.config.Status.term.Store(a.core.raft.term) // a turn that failed has not published it
-		answers, transferred := a.core.Abandon(kit.ErrStopped)
+		answers, transferred := a.core.Abandon(kit.ErrOutcomeUnknown)
 		for _, answer := range answers {
 			answer.ReplyTo.Tell(answer.Proposed)
 		}

@@ -58,7 +58,7 @@ func (a *Actor) openSnapshot(m applier.OpenSnapshot) {
 		m.Refuse(kit.ErrStopped)
 		return
 	}
-	a.applier.Tell(m)
+	a.applier.Forward(m, m.ReplyTo)
 }
 
 // performMembership carries out the effects of the core that do not concern the log.

@@ -40,12 +40,20 @@ const MaxPinnedBytes = maxSilentBytes
 type Confirm struct{ Term uint64 }
 
 // Proposed answers Propose. Result is the result of Machine.Apply for the proposal, or the answer of the
-// Preparer. Err is ErrNotLeader, ErrBusy, ErrStillVoter, ErrLostLeadership, kit.ErrStopped, or the Preparer's
+// Preparer. Err is ErrNotLeader, ErrBusy, ErrStillVoter, ErrLostLeadership, an error of kit, or the Preparer's
 // refusal. Only after ErrLostLeadership the outcome is unknown.
 type Proposed = applier.Proposed
 
 // Refuse answers a Propose that reached no group: nothing happened.
 func (m Propose) Refuse(err error) { m.ReplyTo.Tell(Proposed{Token: m.Token, Err: err}) }
+
+// Call sends a proposal to a group as a kit.Call, whose outcome goes to m.ReplyTo.
+func Call(core kit.Address, timeout time.Duration, m Propose) {
+	core.Call(m.ReplyTo, timeout, func(replyTo kit.Address) kit.Request {
+		m.ReplyTo = replyTo
+		return m
+	})
+}
 
 // LeaderChanged tells Spec.Events what this replica knows about the leadership of its group. Leader is a
 // replica id, 0 if none is known. Ready: this replica leads and accepts proposals.
@@ -131,7 +139,7 @@ type Transfer struct {
 }
 
 // Transferred answers Transfer: the leadership has moved if Err is nil. Err is ErrNotLeader, ErrNoTransfer,
-// or kit.ErrStopped.
+// or an error of kit.
 type Transferred struct {
 	Group wal.GroupID
 	Token uint64

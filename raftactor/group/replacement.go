@@ -44,3 +44,18 @@ func (p guardedPreparer) Prepare(request any) (prepared applier.Prepared) {
 	p.context.Guard(func() { prepared = p.inner.Prepare(request) })
 	return prepared
 }
+
+// Waiting implements kit.Waiter.
+func (a *Actor) Waiting() (what string, position uint64) {
+	switch c := a.core; {
+	case a.bootstrap != nil || a.discarding:
+		return "the WAL", 0
+	case c == nil:
+	case c.raft.leading && c.proposals.leadSent == c.raft.term && c.proposals.preparer == nil,
+		!c.caughtUp.opened, c.log.applies.len() > 0 && c.log.applies.last().index > a.progress.Load():
+		return "the applier", max(c.log.applied, a.progress.Load())
+	case c.log.appends.len() > 0:
+		return "the WAL", c.log.appends.first().token
+	}
+	return "", 0
+}

@@ -17,14 +17,13 @@ type Status struct {
 	timer    timer
 	progress atomic.Pointer[atomic.Uint64] // of the present applier, which may be ahead of applied; or nil
 
-	// These fields let the host and the owner find lost messages; see lost_messages.go.
-	loaded, awake atomic.Bool
-	hostEvents    atomic.Uint64
-	announced     atomic.Pointer[LeaderChanged]
-	members       atomic.Pointer[MembersChanged]
-	want          atomic.Pointer[Want]
-	offline       atomic.Pointer[Offline]
-	recopy        atomic.Pointer[RecopyStatus]
+	// These fields outlive a restart of the group or of its owner.
+	awake     atomic.Bool
+	announced atomic.Pointer[LeaderChanged]
+	members   atomic.Pointer[MembersChanged]
+	want      atomic.Pointer[Want]
+	offline   atomic.Pointer[Offline]
+	recopy    atomic.Pointer[RecopyStatus]
 }
 
 // StatusView is a copy of the values in a Status.
@@ -77,11 +76,6 @@ func (s *Status) SetOffline(event *Offline) { s.offline.Store(event) }
 // Awake reports whether the group gets every tick.
 func (s *Status) Awake() bool { return s.awake.Load() }
 
-// NeedsCheck reports whether the group waits for its state, or has handled fewer than so many host events.
-func (s *Status) NeedsCheck(hostEvents uint64) bool {
-	return !s.loaded.Load() || s.hostEvents.Load() < hostEvents
-}
-
 // Want returns the target membership, which survives a rebuild of the actor, or nil.
 func (s *Status) Want() *Want { return s.want.Load() }
 
@@ -119,10 +113,8 @@ func (s *Status) stopped() {
 	s.leads.Store(false)
 	s.caughtUp.Store(false)
 	s.tailBytes.Store(0)
-	s.loaded.Store(false)
 	s.awake.Store(false)
 	s.timer.due.Store(0)
-	s.hostEvents.Store(0)
 	s.recopy.Store(nil)
 	s.stall.Store(0)
 }

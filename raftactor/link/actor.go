@@ -351,7 +351,7 @@ func (a *Actor) onStopping() {
 		return
 	}
 	if a.session != nil {
-		a.lose(kit.ErrStopped)
+		a.lose(kit.ErrOutcomeUnknown)
 	}
 	a.forget()
 	a.config.Peers.remove(a.peer)

@@ -57,12 +57,13 @@ func (m Method[Q, R]) TrySend(links Links, node int32, request Q, replyTo kit.Ad
 // service's Answer, which converts to Returned, and the caller has to keep the time.
 func (m Method[Q, R]) SendLocal(to kit.Address, node int32, request Q, replyTo kit.Address, token uint64) {
 	body, err := m.Request.Encode(request)
-	call := Incoming{From: node, Service: m.Service, Body: body, ReplyTo: replyTo, Token: token}
 	if err != nil {
-		call.Refuse(err)
+		replyTo.Tell(Answer{Token: token, Err: err})
 		return
 	}
-	to.Tell(call)
+	to.Call(replyTo, 0, func(replyTo kit.Address) kit.Request {
+		return Incoming{From: node, Service: m.Service, Body: body, ReplyTo: replyTo, Token: token}
+	})
 }
 
 // Result decodes the outcome of a call. The error is that of Returned or of the codec. It also matches

@@ -103,6 +103,6 @@ func (r relay) onIncoming(m Incoming) {
 		enclosing(r.links, e.node, secondLeg, m.From).Tell(call)
 	default:
 		m.From, m.Service, m.Body = e.node, e.service, e.body
-		r.services[e.service].Tell(m)
+		r.services[e.service].Forward(m, m.ReplyTo)
 	}
 }

@@ -335,7 +335,7 @@ func (j *janitor) onCaptured(c *kit.Context, m Captured) {
 	if j.round == nil {
 		return
 	}
-	if j.round.onCaptured(m, errors.Is(m.Err, kit.ErrStopped)) {
+	if j.round.onCaptured(m, kit.IsGone(m.Err)) {
 		j.flushSoon(c)
 	}
 	j.advance(c)
@@ -493,6 +493,6 @@ func (j *janitor) onStopped() {
 		waiters = append(waiters, j.round.waiters...)
 	}
 	for _, w := range waiters {
-		w.Refuse(kit.ErrStopped)
+		w.Refuse(kit.ErrOutcomeUnknown)
 	}
 }

@@ -460,8 +460,8 @@ func TestStopRefusesThoseWhoWait(t *testing.T) {
 	for _, m := range b.caller.All() {
 		if m, ok := m.(janitor.CheckpointsMade); ok {
 			answers[m.Token]++
-			if !errors.Is(m.Err, kit.ErrStopped) {
-				t.Errorf("got %+v, want ErrStopped", m)
+			if !errors.Is(m.Err, kit.ErrOutcomeUnknown) {
+				t.Errorf("got %+v, want ErrOutcomeUnknown", m)
 			}
 		}
 	}

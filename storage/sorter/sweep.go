@@ -240,7 +240,7 @@ func (s *sorter) onCheckpointsMade(c *kit.Context, m janitor.CheckpointsMade) {
 
 func (s *sorter) onErased(c *kit.Context, m walactor.Erased) {
 	w := s.sweep
-	if errors.Is(m.Err, kit.ErrStopped) || !s.answered(c, m.Token) {
+	if kit.IsGone(m.Err) || !s.answered(c, m.Token) {
 		return
 	}
 	w.walBegun = true

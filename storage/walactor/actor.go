@@ -155,9 +155,6 @@ func (a *walActor) handle(c *kit.Context, message any) {
 	case endDelay:
 		a.delay.onEnd(m)
 		return
-	case checkSyncs:
-		a.onCheckSyncs()
-		return
 	case proveDurable:
 		a.onProveDurable(c)
 		return

@@ -8,7 +8,7 @@
 //	Owns      the wal.WAL, its files included
 //	On panic  the node stops, since it is unknown what reached the disk. On panic of a child the log syncs
 //	          itself
-//	Loses     nothing that was answered; what was not is refused with kit.ErrStopped
+//	Loses     nothing that was answered; what was not fails with an error of kit
 //	Mailbox   batched: one turn takes all waiting messages
 //	Blocks    on disk
 //	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom, Erase (sorter),

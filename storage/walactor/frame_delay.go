@@ -58,6 +58,6 @@ func (a *walActor) delaysFrame(c *kit.Context) bool {
 	if !d.request.Await(func() { self.Tell(end) }) {
 		self.Tell(end)
 	}
-	d.timer = c.Every(maxFrameDelay, end) // It repeats, in case its message is lost too.
+	d.timer = c.After(maxFrameDelay, end)
 	return true
 }

@@ -2,7 +2,6 @@ package walactor
 
 import (
 	"slices"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -13,10 +12,9 @@ const loadBytes = 2 << 20
 
 // loads are the Loads under way, read one after the other, chunk by chunk.
 type loads struct {
-	open  []loading
-	left  int64        // of what this turn may read
-	told  bool         // readOn is in the mailbox
-	again kit.Reminder // repeats a readOn that was lost
+	open []loading
+	left int64 // of what this turn may read
+	told bool  // readOn is in the mailbox
 }
 
 // loading is one of them. Its reading is nil for a group that the log does not know.
@@ -40,7 +38,6 @@ func (l *loads) add(m Load, reading *wal.Loader, generation uint64) {
 
 func (l *loads) readOn() {
 	l.told = false
-	l.again.Stop()
 	l.read()
 }
 
@@ -83,7 +80,6 @@ func (l *loads) drop() {
 func (l *loads) end(c *kit.Context) {
 	if len(l.open) > 0 && !l.told {
 		l.told = true
-		l.again.Set(c, time.Second, readOn{})
 		c.Self().Tell(readOn{})
 	}
 }

@@ -44,7 +44,7 @@ func (m Append) Refuse(err error) {
 
 // Appended answers Append: the update is durable if Err is nil. Otherwise it is wal.ErrNoSpace or a
 // *wal.UpdateError (nothing of it was written; the group must Load before it appends again),
-// ErrStaleGeneration (nothing was written), ErrFailed, or kit.ErrStopped (unknown).
+// ErrStaleGeneration (nothing was written), ErrFailed, or an error of kit (unknown).
 type Appended struct {
 	Group wal.GroupID
 	Token uint64

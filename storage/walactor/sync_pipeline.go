@@ -45,7 +45,6 @@ type inflightFrames struct {
 	usual   time.Duration // of a sync: a moving average
 	syncers []syncer
 	made    int
-	checks  kit.Timer // sends checkSyncs; nil once that has found all children idle
 }
 
 // syncer is a child that syncs.
@@ -161,35 +160,13 @@ func (a *walActor) startSync(c *kit.Context) bool {
 	}
 	f.syncers[i].sync, f.syncers[i].large = s, f.large()
 	f.syncers[i].who.Tell(syncNow{s})
-	if f.checks == nil {
-		f.checks = c.Every(time.Second, checkSyncs{})
-	}
 	return true
-}
-
-// checkSyncs is the timer message for onCheckSyncs.
-type checkSyncs struct{}
-
-// onCheckSyncs repeats the requests that are open, in case one of them or its answer was lost. A child runs
-// each sync only once, since a second fsync could hide the error of the first.
-func (a *walActor) onCheckSyncs() {
-	f, open := &a.inflight, false
-	for _, child := range f.syncers {
-		if child.sync != nil {
-			open = true
-			child.who.Tell(syncNow{child.sync})
-		}
-	}
-	if !open && f.checks != nil {
-		f.checks.Stop()
-		f.checks = nil
-	}
 }
 
 func (a *walActor) onSynced(c *kit.Context, m synced) {
 	i := a.inflight.with(m.sync)
 	if i < 0 {
-		return // The answer is repeated, or its child has failed since.
+		return // Its child has failed since.
 	}
 	a.inflight.syncers[i].sync = nil
 	a.metrics.syncSeconds.Observe(m.took.Seconds())
@@ -248,7 +225,7 @@ func (a *walActor) onStopping(failed any) {
 	for i := range a.inflight.all {
 		a.inflight.all[i].batch.take(func(m *Append, _ error) bool { return refused[m.appendKey()] })
 	}
-	a.inflight.refuse(kit.ErrStopped)
+	a.inflight.refuse(kit.ErrOutcomeUnknown)
 }
 
 const nameSync = "sync"

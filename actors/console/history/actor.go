@@ -31,7 +31,7 @@ type Actor struct {
 	tasks   kit.BackgroundTasks
 	core    core
 
-	timer    kit.Reminder // It also runs during a measurement, in case sampled is lost.
+	timer    kit.Reminder
 	sampling bool
 	result   atomic.Pointer[sampled] // of the background task
 }

@@ -17,7 +17,7 @@
 //	leads and is ready          failed or gave up  spawn a new one after a backoff
 //
 // A Set is not an actor. The manager owns it and forwards these messages to it: partition.Woken, Look,
-// Resubscribe, List and kit.Terminated. Proposals tracks a coordinator's uncommitted writes
+// List and kit.Terminated. Proposals tracks a coordinator's uncommitted writes
 // and their timeout. Answered is the reply of either kind of coordinator. Loaded records which coordinators
 // have loaded their log, and Load how far one of them has got.
 //

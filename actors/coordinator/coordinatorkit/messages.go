@@ -38,6 +38,3 @@ func (Listed) IsReply() {}
 // Look makes the manager reconcile its coordinators with the partition leadership. The manager's own ticker
 // sends it, and so does a starting node.
 type Look struct{}
-
-// Resubscribe ends the delay before subscribing to a restarted metadata actor.
-type Resubscribe struct{}

@@ -6,41 +6,33 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-func TestLostReplyIsToldFromASlowQuorum(t *testing.T) {
-	for name, test := range map[string]struct {
-		firstAnswered uint64 // token
-		stopsAfter    int    // seconds; 0: never
-	}{"answered": {1, 0}, "lost": {2, 4}, "slow": {100, 31}} {
+func TestAProposalEndsWithItsGroupOrAtItsTimeout(t *testing.T) {
+	for fails, want := range map[bool]time.Duration{true: 0, false: proposalTimeout} {
 		system, clock := kittest.NewInline(t)
-		core := kit.AddressFor("core", func(message any) {
-			if m := message.(group.Propose); m.Token >= test.firstAnswered {
-				m.ReplyTo.Tell(group.Proposed{Token: m.Token})
-			}
-		})
+		core := system.Spawn("core", kit.Spec{New: func() kit.Actor { return kit.Func(func(*kit.Context) {}) }})
 		var proposals Proposals[int]
-		began, stoppedAfter := clock.Now(), 0
+		began, took, code := clock.Now(), time.Hour, protocol.None
 		system.Spawn("coordinator", kit.Spec{New: func() kit.Actor {
 			return kit.Func(func(c *kit.Context) {
 				switch m := c.Message().(type) {
 				case kit.Started:
 					proposals.Barrier(c, core, 1)
 				case group.Proposed:
-					proposals.Take(m)
-				case Overdue:
-					proposals.CheckTimeouts(c, core)
-				case kit.Stopping:
-					stoppedAfter = int(c.Now().Sub(began) / time.Second)
+					if _, open := proposals.Take(m); open {
+						took, code = c.Now().Sub(began), CodeOf(m.Err, protocol.UnknownServerError)
+					}
 				}
-				proposals.Watch(c, false)
 			})
 		}})
-		clock.Advance(time.Minute)
-		if stoppedAfter != test.stopsAfter || clock.Waiting() != 0 {
-			t.Errorf("%s: got a stop after %d s and %d timers, want %d s and none",
-				name, stoppedAfter, clock.Waiting(), test.stopsAfter)
+		if fails {
+			system.Stop(core)
+		}
+		if clock.Advance(time.Minute); took != want || code != protocol.NotCoordinator || clock.Waiting() != 0 {
+			t.Errorf("got %v after %v with %d timers, want NOT_COORDINATOR after %v", code, took, clock.Waiting(), want)
 		}
 	}
 }

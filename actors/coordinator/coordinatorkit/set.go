@@ -17,9 +17,6 @@ import (
 // once; the check finds replicas that have appeared since.
 const reconcileInterval = time.Second
 
-// resubscribeAfter is the delay before subscribing again after the metadata actor has failed.
-const resubscribeAfter = 50 * time.Millisecond
-
 // Restarts returns the restart policy of actors that clients wait for. It never gives up.
 func Restarts() kit.Restarts {
 	return kit.Restarts{
@@ -36,9 +33,8 @@ type Set struct {
 	// Spec returns how to spawn the coordinator of a partition for the given leader epoch.
 	Spec func(replica *partition.Replica, index int32, epoch protocol.LeaderEpoch) kit.Spec
 
-	slots       map[int32]*slot
-	ticker      kit.Timer // sends Look while the topic exists
-	resubscribe kit.Reminder
+	slots  map[int32]*slot
+	ticker kit.Timer // sends Look while the topic exists
 }
 
 // slot is one partition of the topic with a replica on this node.
@@ -60,14 +56,7 @@ func (s *slot) serves() bool { return s != nil && !s.child.IsZero() && !s.stoppi
 // Start begins to follow the image and the replicas.
 func (s *Set) Start(c *kit.Context) {
 	s.slots = map[int32]*slot{}
-	s.Subscribe(c)
-}
-
-// Subscribe asks the metadata actor to report new images.
-func (s *Set) Subscribe(c *kit.Context) {
-	s.resubscribe.Stop()
-	c.Watch(s.Metadata)
-	s.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
+	c.Follow(s.Metadata, metadata.Subscribe{Who: c.Self()})
 }
 
 // Of returns the coordinator of a group id or transactional id. If there is none, the code is
@@ -181,7 +170,7 @@ func (s *Set) reconcilePartition(c *kit.Context, topic *image.Topic, index int32
 // never reaches, so that appends cause no wake-up.
 func (s *Set) watch(c *kit.Context, one *slot) {
 	one.watched, one.seen = true, one.replica.Leadership()
-	one.replica.Waiters.Tell(partition.Wait{
+	one.replica.Await(partition.Wait{
 		Offset: math.MaxInt64, ReplyTo: c.Self(), Token: uint64(one.index),
 	})
 }
@@ -220,13 +209,8 @@ func (s *Set) Woken(c *kit.Context, m partition.Woken) {
 	s.spawnOrStop(c, one)
 }
 
-// Terminated frees the slot of a stopped coordinator for its successor, or schedules a new subscription if
-// the metadata actor has stopped.
+// Terminated frees the slot of a stopped coordinator for its successor.
 func (s *Set) Terminated(c *kit.Context, m kit.Terminated) {
-	if m.Who.Equal(s.Metadata) {
-		s.resubscribe.Set(c, resubscribeAfter, Resubscribe{})
-		return
-	}
 	one := s.slotOf(m.Who)
 	if one == nil {
 		return

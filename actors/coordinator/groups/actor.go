@@ -107,8 +107,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.coordinators.Woken(c, m)
 	case coordinatorkit.Look:
 		a.coordinators.Reconcile(c)
-	case coordinatorkit.Resubscribe:
-		a.coordinators.Subscribe(c)
 	case respawnExpressions:
 		a.spawnExpressions(c)
 	case kit.Terminated:
@@ -132,7 +130,7 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 		m.Answer(code, nil)
 		return
 	}
-	coordinator.Tell(m)
+	coordinator.Forward(m, m.ReplyTo)
 }
 
 // onImageChanged tells the groups about deleted and sealed topics, and reconciles the coordinators with the
@@ -155,7 +153,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 	if len(gone.Topics) > 0 {
 		for _, coordinator := range a.coordinators.All() {
-			gone.SendTo(coordinator)
+			coordinator.Tell(gone)
 		}
 	}
 	a.coordinators.Reconcile(c)

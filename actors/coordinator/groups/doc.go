@@ -11,7 +11,7 @@
 //	mailbox   one by one
 //	blocks    never
 //	receives  groupactor.Ask, metadata.ImageChanged, partition.Woken; coordinatorkit.List, coordinatorkit.Look,
-//	          coordinatorkit.Resubscribe, respawnExpressions
+//	          respawnExpressions
 //	sends     groupactor.Ask, groupactor.Forget, groupactor.EndSessions (coordinators);
 //	          coordinatorkit.Answered, coordinatorkit.Listed
 //	          (callers); partition.Wait (partitions); metadata.Subscribe

@@ -113,7 +113,7 @@ func (a *Actor) spawnDLQWriter(c *kit.Context) {
 
 func (a *Actor) onAcquire(c *kit.Context, m sharepartition.Acquire) {
 	if to := a.findOrSpawn(c, m.Key); !to.IsZero() {
-		to.Tell(m)
+		to.Forward(m, m.ReplyTo)
 		return
 	}
 	m.ReplyTo.Tell(sharepartition.Acquired{Token: m.Token, Code: protocol.NotLeaderOrFollower})
@@ -121,7 +121,7 @@ func (a *Actor) onAcquire(c *kit.Context, m sharepartition.Acquire) {
 
 func (a *Actor) onAcknowledge(c *kit.Context, m sharepartition.Acknowledge) {
 	if to := a.findOrSpawn(c, m.Key); !to.IsZero() {
-		to.Tell(m)
+		to.Forward(m, m.ReplyTo)
 		return
 	}
 	m.ReplyTo.Tell(sharepartition.Acknowledged{Token: m.Token, Code: protocol.NotLeaderOrFollower})

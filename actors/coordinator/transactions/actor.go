@@ -63,8 +63,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.coordinators.Reconcile(c)
 	case partition.Woken:
 		a.coordinators.Woken(c, m)
-	case coordinatorkit.Resubscribe:
-		a.coordinators.Subscribe(c)
 	case kit.Terminated:
 		a.coordinators.Terminated(c, m)
 	}
@@ -77,5 +75,5 @@ func (a *Actor) onAsk(c *kit.Context, m coordinator.Ask) {
 		m.Answer(code, nil)
 		return
 	}
-	coordinator.Tell(m)
+	coordinator.Forward(m, m.ReplyTo)
 }

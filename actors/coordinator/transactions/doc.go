@@ -11,7 +11,7 @@
 //	mailbox   one by one
 //	blocks    never
 //	receives  coordinator.Ask, metadata.ImageChanged, partition.Woken; coordinatorkit.List,
-//	          coordinatorkit.Look, coordinatorkit.Resubscribe
+//	          coordinatorkit.Look
 //	sends     coordinator.Ask (coordinators); coordinatorkit.Answered, coordinatorkit.Listed (callers);
 //	          partition.Wait (partitions); metadata.Subscribe
 //

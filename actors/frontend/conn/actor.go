@@ -92,11 +92,9 @@ type Actor struct {
 	injection  injection
 	awaited    awaitedOffsets
 
-	// The following fields serve recovery.go.
+	// The following fields serve hangs.go.
 	holdings holdings.Set
 	listed   *holdings.Holding // the entry among the open connections
-	checks   kit.Timer         // nil while the connection is idle
-	checked  uint64            // The slots below it were opened before the last check.
 }
 
 // phase is the lifecycle state of a connection.
@@ -249,14 +247,10 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.logAuthFailure(c, m.mechanism, m.refusal)
 	case authFailed:
 		a.onAuthFailed(c, m)
-	case request.Check:
-		a.onCheck(c)
-	case request.Unknown:
-		a.answerForChild(c, m.Slot)
 	case request.Abandon:
 		a.onAbandon(c)
-	case messageLost:
-		a.onMessageLost(c)
+	case checkDelays:
+		a.injection.checkDelays()
 	case delayOver:
 		a.injection.onDelayOver(m)
 	case share.SessionChanged:
@@ -282,8 +276,8 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.registerStats(c)
 	r := &reader{
 		socket: a.socket, to: c.Self(), credits: a.credits, stop: a.stop,
-		vital: vital{a.stats}, holdings: &a.holdings,
-		memory: a.memoryOf(a.shared.Budget, a.shared.spare), large: a.memoryOf(a.shared.large, a.shared.largeSpare),
+		holdings: &a.holdings,
+		memory:   a.memoryOf(a.shared.Budget, a.shared.spare), large: a.memoryOf(a.shared.large, a.shared.largeSpare),
 		preAuth: a.memoryOf(a.shared.preAuth, a.shared.preAuthSpare), handshakes: a.shared.handshakes,
 		settings: &a.settings, metrics: a.shared.Metrics, env: a.shared.Env, throttle: a.throttle, config: a.config,
 	}

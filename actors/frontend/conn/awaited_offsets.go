@@ -78,7 +78,7 @@ func (w *awaitedOffsets) check(c *kit.Context, env *request.Env) {
 	describe := &kmsg.DescribeProducersRequest{
 		Topics: []kmsg.DescribeProducersRequestTopic{{Topic: topic.Name, Partitions: []int32{index}}},
 	}
-	env.Brokers.Tell(interbroker.Ask{
+	interbroker.Call(env.Brokers, interbroker.Ask{
 		Node: node, Request: describe, Timeout: offsetsInterval, ReplyTo: c.Self(), Token: w.token,
 	})
 }

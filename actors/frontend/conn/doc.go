@@ -14,11 +14,10 @@
 //	blocks    never
 //	receives  authenticated, received, authFailed, authAbandoned, readEnded, flushed, produce.Verified,
 //	          produce.Done, fetch.Waits, fetch.Done, request.Done, Drain, closeDeadline, CheckCredential, kill,
-//	          messageLost, request.Check, request.Unknown, request.Abandon, delayOver, share.SessionChanged,
+//	          request.Abandon, delayOver, checkDelays, share.SessionChanged,
 //	          checkOffsets, interbroker.Answered
 //	sends     group.Propose to partitions, fetch.Read, Hurry and Finish to its fetch actor, share.Request to
-//	          the one for share groups, fetch.Reauthenticated to both, request.Inquiry to all children,
-//	          interbroker.Ask (awaited_offsets.go)
+//	          the one for share groups, fetch.Reauthenticated to both, interbroker.Ask (awaited_offsets.go)
 //
 // # The request path
 //
@@ -84,10 +83,10 @@
 // So a client that announces a large request and sends little of it, sends without end, or never reads,
 // slows down only itself.
 //
-// # Hangs and lost messages
+// # Failures
 //
-// A connection or child that hangs is replaced, which for the client is the same as a panic. Once a second, a
-// busy connection asks its children whether they still have its older requests (recovery.go).
+// A connection or child that hangs is replaced, which for the client is the same as a panic (hangs.go). The
+// connection answers in the place of a child that has failed.
 //
 // # Injected faults
 //

@@ -3,6 +3,7 @@ package conn
 import (
 	"net"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -19,8 +20,9 @@ import (
 //
 // Invariant: a delay is in delays exactly while it holds, and none holds once the node shuts down.
 type injection struct {
-	delays  []*delay // those that are not over; at most one for each request in flight
-	closing bool     // No further request begins, and the connection closes once it is idle.
+	delays  []*delay     // those that are not over; at most one for each request in flight
+	check   kit.Reminder // sends checkDelays while there are delays
+	closing bool         // No further request begins, and the connection closes once it is idle.
 
 	pastHandshake bool                                // see notePastHandshake
 	shuttingDown  bool                                // The node drains its connections, and no fault applies.
@@ -33,12 +35,14 @@ type shareMember struct{ group, member string }
 type delay struct {
 	hit    *requestfault.Hit
 	timer  kit.Timer // nil until the end of the batch
-	checks request.Checks
 	isOver bool
 }
 
 // delayOver is the message of the timer of a delay.
 type delayOver struct{ delay *delay }
+
+// checkDelays is the message at which the connection looks for delays whose fault has been removed.
+type checkDelays struct{}
 
 // holds reports whether the request or reply still has to wait. d may be nil.
 func (d *delay) holds() bool { return d != nil && !d.isOver }
@@ -156,9 +160,11 @@ func (f *injection) onDelayOver(m delayOver) {
 	f.endDelays(func(d *delay) bool { return d == m.delay })
 }
 
-// checkDelays ends the delays whose fault has been removed, or whose timer message is lost.
+// checkDelays ends the delays whose fault has been removed.
 func (f *injection) checkDelays() {
-	f.endDelays(func(d *delay) bool { return d.hit.Removed() || d.checks.Overdue(d.hit.Delay) })
+	if f.endDelays(func(d *delay) bool { return d.hit.Removed() }); len(f.delays) == 0 {
+		f.check.Stop()
+	}
 }
 
 // stop ends all delays, so that they hold up no shutdown.
@@ -186,6 +192,9 @@ func (a *Actor) proceedInjection(c *kit.Context) {
 	for _, d := range a.injection.delays {
 		if d.timer == nil {
 			d.timer = c.After(d.hit.Delay, delayOver{d})
+		}
+		if !a.injection.check.IsSet() {
+			a.injection.check.Set(c, time.Second, checkDelays{})
 		}
 	}
 	if !a.injection.closing || a.phase >= lingering || !a.pipeline.idle() {

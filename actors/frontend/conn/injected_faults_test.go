@@ -297,22 +297,6 @@ func TestDelaysEndEarly(t *testing.T) {
 	}
 }
 
-func TestADelayOutlivesTheLossOfItsTimer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := inMemory()
-		n.system.Faults = new(kit.Faults)
-		s := serveAt(t, n, conn.ListenerConfig{Name: "test"}, vfs.NewMem(), conn.Settings{}, zerolog.Nop())
-		if _, err := n.system.Faults.Add(kit.Fault{Path: "**", Message: "conn.delayOver", Do: "drop"}); err != nil {
-			t.Fatal(err)
-		}
-		s.arm(fault{Key: kmsg.ApiVersions, Action: requestfault.Delay, Delay: time.Second})
-		begun := time.Now()
-		if s.dial().roundTrip(kmsg.NewPtrApiVersionsRequest()); time.Since(begun) <= time.Second {
-			t.Error("the timer was not lost")
-		}
-	})
-}
-
 func TestAClientThatLeavesDuringADelayFreesItsMemory(t *testing.T) {
 	withOrders(t, func(t *testing.T, s *server, c *client) {
 		s.arm(fault{Action: requestfault.Delay, Delay: time.Hour})

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 )
 
@@ -141,14 +140,8 @@ func reasonOf(err error) string {
 
 // gracefulClose bounds how long a connection drains or lingers.
 type gracefulClose struct {
-	reason string         // is counted once the connection has closed
-	timer  kit.Timer      // sends closeDeadline; nil while the connection serves
-	within time.Duration  // the delay of timer
-	checks request.Checks // since timer was started, in case its message is lost
-}
-
-func (g *gracefulClose) start(c *kit.Context, delay time.Duration) {
-	g.timer, g.within, g.checks = c.After(delay, closeDeadline{}), delay, 0
+	reason string    // is counted once the connection has closed
+	timer  kit.Timer // sends closeDeadline; nil while the connection serves
 }
 
 // drain begins a graceful close. Further requests are dropped, and waiting fetches return the data that is
@@ -160,8 +153,7 @@ func (a *Actor) drain(c *kit.Context, within time.Duration) {
 	a.phase = draining
 	a.throttle.end()
 	a.children.tellFetchers(fetch.Finish{})
-	a.closing.start(c, within)
-	a.startChecks(c)
+	a.closing.timer = c.After(within, closeDeadline{})
 }
 
 // linger half-closes the connection and waits for the client to close its side.
@@ -177,8 +169,7 @@ func (a *Actor) linger(c *kit.Context) {
 	}
 	a.phase = lingering
 	a.closing.timer.Stop()
-	a.closing.start(c, lingerTime)
-	a.startChecks(c)
+	a.closing.timer = c.After(lingerTime, closeDeadline{})
 }
 
 // Reset makes the next Close of a socket send a TCP RST. A client that reads EOF in place of its first
@@ -214,7 +205,7 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 func (a *Actor) release() {
 	a.end()
 	_ = a.socket.Close() // nothing can be done about an error
-	timers := []kit.Timer{a.closing.timer, a.credential.refusal, a.credential.expiry, a.checks, a.awaited.timer}
+	timers := []kit.Timer{a.closing.timer, a.credential.refusal, a.credential.expiry, a.awaited.timer}
 	for _, timer := range timers {
 		if timer != nil {
 			timer.Stop()

@@ -18,17 +18,10 @@ type Drain struct {
 type CheckCredential struct{}
 
 // kill asks a connection to close at once.
-type kill struct{ vital }
-
-// messageLost says that a vital message was refused.
-type messageLost struct{}
-
-// IsReply implements kit.Reply: the usual reason is that the connection has ended.
-func (messageLost) IsReply() {}
+type kill struct{}
 
 // received brings one request from the reader. Its memory has been taken from the budget.
 type received struct {
-	vital
 	request *protocol.Request // nil if there is an err
 	err     error             // why it cannot be answered
 	bytes   int64             // of its frame
@@ -51,7 +44,6 @@ type saslResponse struct {
 // authenticated carries the client's identity. It arrives before the final SASL response and before any
 // request that uses the identity.
 type authenticated struct {
-	vital
 	who       login.Identity
 	validity  login.Validity // nil for a certificate
 	mechanism string         // the mechanism, or sslMechanism
@@ -70,20 +62,15 @@ type authFailed struct {
 }
 
 // Refuse gives the memory back when the connection is gone.
-func (m received) Refuse(err error) {
-	m.cost.release()
-	m.vital.Refuse(err)
-}
+func (m received) Refuse(error) { m.cost.release() }
 
 // readEnded says that the reader is done, and why. It comes once and last.
 type readEnded struct {
-	vital
 	err error
 }
 
 // flushed says that the writer has finished its replies. It has released them.
 type flushed struct {
-	vital
 	load load
 	err  error
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
-	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -145,30 +144,5 @@ func TestOnlyTheFetchersAmongTheChildrenAreTold(t *testing.T) {
 	}
 	if s.isFetcher(call) || !s.isFetcher(s.fetcher) || !s.isFetcher(s.shareFetcher) {
 		t.Error("the fetchers are exactly the fetch actor and the share actor")
-	}
-}
-
-func TestEachStepOfAGracefulCloseHasItsOwnDeadlineAndChecks(t *testing.T) {
-	deadlines := 0
-	owner, clock := spawnOwner(t, func(message any) {
-		if _, is := message.(closeDeadline); is {
-			deadlines++
-		}
-	})
-	var g gracefulClose
-	for step, delay := range []time.Duration{5 * request.CheckInterval, lingerTime} {
-		owner.Tell(func(c *kit.Context) { g.start(c, delay) })
-		if clock.Advance(delay - time.Millisecond); deadlines != step {
-			t.Errorf("%v: the deadline comes early", delay)
-		}
-		if clock.Advance(time.Millisecond); deadlines != step+1 {
-			t.Errorf("%v: got %d deadlines, want %d", delay, deadlines, step+1)
-		}
-		// The checks stand in for a lost deadline. They allow two intervals more than the delay.
-		for check, last := 1, int(delay/request.CheckInterval)+3; check <= last; check++ {
-			if got := g.checks.Overdue(g.within); got != (check == last) {
-				t.Errorf("%v: got %t at check %d of %d", delay, got, check, last)
-			}
-		}
 	}
 }

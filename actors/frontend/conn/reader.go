@@ -52,7 +52,6 @@ const (
 type reader struct {
 	socket     net.Conn
 	to         kit.Address
-	vital      vital
 	holdings   *holdings.Set
 	memory     memory
 	large      memory          // for large requests other than Produce, and for large responses
@@ -79,10 +78,10 @@ type reader struct {
 func (r *reader) run() {
 	defer func() {
 		if reason := recover(); reason != nil {
-			r.to.Tell(readEnded{vital: r.vital, err: fmt.Errorf("%w: %v", errReader, reason)})
+			r.to.Tell(readEnded{err: fmt.Errorf("%w: %v", errReader, reason)})
 		}
 	}()
-	r.to.Tell(readEnded{vital: r.vital, err: r.read()})
+	r.to.Tell(readEnded{err: r.read()})
 }
 
 func (r *reader) read() error {
@@ -175,7 +174,7 @@ func (r *reader) secure(s *tlsConn) error {
 		return fmt.Errorf("%w: %w", errInsecure, err)
 	}
 	r.throttle.identify(principal)
-	r.to.Tell(authenticated{vital: r.vital, who: login.Identity{Principal: principal}, mechanism: sslMechanism})
+	r.to.Tell(authenticated{who: login.Identity{Principal: principal}, mechanism: sslMechanism})
 	return nil
 }
 
@@ -218,7 +217,7 @@ func (r *reader) next() error {
 	if err != nil {
 		return err
 	}
-	mine, m.vital = false, r.vital
+	mine = false
 	held.addTo(r.holdings)
 	r.throttle.arrived(&m)
 	r.to.Tell(m)
@@ -243,7 +242,7 @@ func (r *reader) take(frame []byte, held *cost) (received, error) {
 	if v.who != nil {
 		r.until = time.Time{}
 		r.throttle.identify(v.who.Principal)
-		r.to.Tell(authenticated{vital: r.vital, who: *v.who, validity: v.validity, mechanism: v.mechanism})
+		r.to.Tell(authenticated{who: *v.who, validity: v.validity, mechanism: v.mechanism})
 	}
 	if v.mechanism != "" {
 		r.metrics.countAuth(r.config.Name, v.mechanism, v.refusal)

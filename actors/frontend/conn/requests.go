@@ -22,9 +22,8 @@ import (
 // its replies.
 func (a *Actor) onReceived(c *kit.Context, m received) {
 	a.stats.arrived(m)
-	a.startChecks(c)
 	switch {
-	case a.phase != serving, a.stats.broken.Load(), a.injection.closing:
+	case a.phase != serving, a.injection.closing:
 		a.drop(m)
 	case len(a.pipeline.parked) > 0 || a.pipeline.full(&a.settings) || !a.pipeline.mayBegin(&m):
 		a.pipeline.parked = append(a.pipeline.parked, m)

@@ -24,7 +24,6 @@ type credential struct {
 	validity login.Validity // of the SASL credential; nil without one
 	expiry   kit.Timer      // of the client's token
 	refusal  kit.Timer      // delays a failed authentication; see respondSASL
-	renewed  bool           // A child was spawned before the latest authentication.
 }
 
 // check returns why the credential is no longer valid. Otherwise it schedules another check for its expiry.
@@ -76,7 +75,7 @@ func (a *Actor) disconnect(c *kit.Context, reason string, cause error) {
 // outside an actor may call it.
 func Kill(ctx context.Context, connections []Info) error {
 	for _, one := range connections {
-		one.actor.Tell(kill{one.vital})
+		one.actor.Tell(kill{})
 	}
 	for _, one := range connections {
 		select {

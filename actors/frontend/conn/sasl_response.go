@@ -27,7 +27,6 @@ func (a *Actor) onAuthenticated(c *kit.Context, m authenticated) {
 	if m.who.Principal != request.Anonymous || m.mechanism != sslMechanism {
 		a.shared.Env.Record(a.client, audit.LoggedIn, m.mechanism, protocol.None)
 	}
-	a.credential.renewed = a.children.spawned > 0
 	a.children.tellFetchers(fetch.Reauthenticated{Client: a.client})
 	a.credential.validity = m.validity
 	a.checkCredential(c)

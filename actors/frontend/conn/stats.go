@@ -19,7 +19,6 @@ type Info struct {
 	BytesOut int64 // of replies
 
 	actor  kit.Address
-	vital  vital
 	closed <-chan struct{} // is closed when the connection is
 }
 
@@ -31,7 +30,6 @@ type stats struct {
 	address net.Addr
 	since   time.Time
 	client  atomic.Pointer[request.Client]
-	broken  atomic.Bool // Any goroutine sets it when a vital message is refused.
 
 	requests, bytesIn, bytesOut atomic.Int64
 }
@@ -69,7 +67,7 @@ func (m *Metrics) Connections() []Info {
 		conns = append(conns, Info{
 			Client: *one.client.Load(), Address: one.address.String(), Since: one.since,
 			Requests: one.requests.Load(), BytesIn: one.bytesIn.Load(), BytesOut: one.bytesOut.Load(),
-			actor: one.actor, vital: vital{one}, closed: one.closed,
+			actor: one.actor, closed: one.closed,
 		})
 		return true
 	})

@@ -150,7 +150,7 @@ func (w *writer) tryWriteTLS(frames []reply) ([]reply, error) {
 
 // run is the goroutine of one flush. The replies belong to it.
 func (w *writer) run(conn *stats, replies []reply, l load) {
-	conn.actor.Tell(flushed{vital: vital{conn}, load: l, err: explainTimeout(w.write(replies), errNotRead)})
+	conn.actor.Tell(flushed{load: l, err: explainTimeout(w.write(replies), errNotRead)})
 }
 
 // write sends the replies, and releases all of them even after an error. It finally clears the write

@@ -35,10 +35,8 @@ type Options struct {
 	// DynamicMax, if set, returns the current max.connections, which caps the other limits.
 	DynamicMax func() int
 	Paused     bool // bind at once, but accept only after Open; clients wait in the backlog
-	// IsOpen, if set, reports whether Open has been sent, in case that it is lost.
-	IsOpen func() bool
-	Events kit.Address
-	Shared *conn.Shared
+	Events     kit.Address
+	Shared     *conn.Shared
 	// Listen opens the address; nil: TCP.
 	Listen func(ctx context.Context, network, address string) (net.Listener, error)
 	Log    zerolog.Logger
@@ -149,8 +147,6 @@ func (a *Actor) onStarted(c *kit.Context) {
 func (a *Actor) onPoll(c *kit.Context) {
 	if a.accepting {
 		a.pollCredentials(c)
-	} else if a.options.IsOpen != nil && a.options.IsOpen() {
-		a.onOpen(c)
 	}
 }
 

@@ -19,8 +19,7 @@ import (
 // Options configures the tunnel actor.
 type Options struct {
 	NodeID         int32
-	Paused         bool        // Only the console is served until listener.Open arrives.
-	IsOpen         func() bool // reports whether that has been sent, in case that it is lost; may be nil
+	Paused         bool // Only the console is served until listener.Open arrives.
 	MaxConnections int
 	Shared         *conn.Shared
 	Log            zerolog.Logger
@@ -93,7 +92,7 @@ func (a *Actor) serve(c *kit.Context, m Enter) error {
 	switch {
 	case a.drain != nil:
 		return errStopping
-	case a.options.Paused && m.Listener != image.Inside && (a.options.IsOpen == nil || !a.options.IsOpen()):
+	case a.options.Paused && m.Listener != image.Inside:
 		return errStarting
 	case len(a.sockets) >= a.options.MaxConnections:
 		return fmt.Errorf("the node has %d in-process connections, which is limits.connections", len(a.sockets))

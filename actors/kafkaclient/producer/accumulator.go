@@ -40,7 +40,6 @@ type writer struct {
 	identity        *batch.Producer // the id and epoch for new sequences; nil until there is one
 	initializing    bool
 	requests        map[route]int // in flight
-	responses       uint64        // to Produce requests, so far
 	rounds          int           // rotates the queue that comes first in a request
 }
 

@@ -14,7 +14,10 @@ import (
 // maxTurn bounds the messages that the producer handles before it sends requests.
 const maxTurn = 4096
 
-var errStopped = fmt.Errorf("the producer is stopping: %w", kit.ErrStopped)
+var (
+	errStopping = fmt.Errorf("the producer is stopping: %w", kit.ErrStopped)
+	errEnded    = fmt.Errorf("the producer has ended: %w", kit.ErrOutcomeUnknown)
+)
 
 // Actor is the producer. The package comment has its card.
 type Actor struct {
@@ -23,7 +26,6 @@ type Actor struct {
 	draining bool
 	drained  kit.Address // waits for Drained
 	drainErr error
-	progress progress
 }
 
 // Spec returns how to spawn a producer. The options must be valid.
@@ -31,8 +33,7 @@ func Spec(transport kafkaclient.Transport, options Options, log *zerolog.Logger)
 	return kit.Spec{
 		New: func() kit.Actor {
 			a := &Actor{log: slogbridge.Sample(*log, &zerolog.BurstSampler{Burst: 5, Period: time.Second})}
-			a.progress.transport = transport
-			a.writer = newWriter(&a.progress, "produce", options, a.onFailed)
+			a.writer = newWriter(transport, "produce", options, a.onFailed)
 			a.writer.owed = &owedReplies{blocks: make(map[uint64]*replyBlock)}
 			return a
 		},
@@ -50,7 +51,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Batch:
 		a.onBatch(c, m)
 	case kit.Stopping:
-		a.writer.failAll(errStopped)
+		a.writer.failAll(errEnded)
 		a.maybeDrained()
 	}
 }
@@ -75,7 +76,6 @@ func (a *Actor) onBatch(c *kit.Context, messages kit.Batch) {
 		}
 	}
 	a.writer.flush(c)
-	a.startChecks(c)
 	a.maybeDrained()
 }
 
@@ -84,7 +84,7 @@ func (a *Actor) onSend(m *Send, now time.Time) {
 		m.Token = a.writer.owed.add(caller{m.ReplyTo, m.Token})
 	}
 	if a.draining {
-		a.onFailed(m.Topic, caller{m.ReplyTo, m.Token}, errStopped)
+		a.onFailed(m.Topic, caller{m.ReplyTo, m.Token}, errStopping)
 		return
 	}
 	a.writer.add(m, now)

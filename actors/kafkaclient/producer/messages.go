@@ -29,7 +29,7 @@ type Send struct {
 }
 
 // Sent is the reply to Send. If Err is nil, the record is stored once, at Offset of Partition. Otherwise both
-// are -1. If Err wraps ErrTimeout or kit.ErrStopped, the record may have been stored all the same.
+// are -1. If Err wraps ErrTimeout or kit.ErrOutcomeUnknown, the record may have been stored all the same.
 type Sent struct {
 	Token     uint64
 	Partition int32

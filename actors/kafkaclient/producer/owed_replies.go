@@ -17,7 +17,7 @@ type owedReplies struct {
 }
 
 // errReplaced wraps ErrTimeout, because the record may have been written.
-var errReplaced = fmt.Errorf("%w: %w", ErrTimeout, errStopped)
+var errReplaced = fmt.Errorf("%w: %w", ErrTimeout, errEnded)
 
 const blockSize = 64
 

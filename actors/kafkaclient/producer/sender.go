@@ -152,7 +152,6 @@ func (w *writer) send(c *kit.Context, r *request) {
 		call.Lane += "-apart"
 	}
 	kafkaclient.Send(c, w.transport, call, func(c *kit.Context, response *kmsg.ProduceResponse, err error) {
-		w.responses++
 		w.onResponse(c, r, body, response, err)
 	})
 }

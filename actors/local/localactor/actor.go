@@ -41,8 +41,6 @@ type Actor struct {
 
 	holdings holdings.Set
 	pulls    map[kit.Address]kit.Request // the Fetch or Watch of each pull actor
-	checks   kit.Timer                   // nil while no request is open
-	checked  uint64                      // the value of last at the previous check
 }
 
 // pending is a request that waits for its child.
@@ -108,10 +106,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onWritten(c, m)
 	case request.Done:
 		a.onCalled(m)
-	case request.Check:
-		a.onCheck(c)
-	case request.Unknown:
-		a.fail(c, m.Slot)
 	case request.Abandon:
 		a.onAbandon(c)
 	case Drain:
@@ -208,6 +202,6 @@ func (a *Actor) refuse(number uint64, err error) {
 
 func (a *Actor) onStopping() {
 	for number := range kit.InOrder(a.open) {
-		a.refuse(number, kit.ErrStopped)
+		a.refuse(number, errFailed)
 	}
 }

@@ -10,8 +10,7 @@
 //	mailbox   one by one
 //	blocks    no
 //	receives  local.Produce, local.Request, local.Unwatch, pull.Fetch, pull.Watch, pull.Next,
-//	          produce.Verified, produce.Done, request.Done, Drain, drainExpired, request.Check,
-//	          request.Unknown, request.Abandon
+//	          produce.Verified, produce.Done, request.Done, Drain, drainExpired, request.Abandon
 //	sends     local.Produced, local.Responded, Drained; group.Propose to the partitions; Fetched and
 //	          Arrived in place of a pull
 //
@@ -20,6 +19,8 @@
 // order in which they were sent; those of a transaction wait while an earlier one is being verified with the
 // transaction coordinator, and those of a partition while an earlier one awaits schema validation.
 // A Request is any other request of Kafka's protocol.
+//
+// Applications send their requests without a kit.Call, so this actor fails them itself (failures.go).
 //
 // The memory of the records counts towards the budget that all connections share. If the budget is
 // exhausted, a Produce fails at once.

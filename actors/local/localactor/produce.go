@@ -40,7 +40,7 @@ func (a *Actor) onProduce(c *kit.Context, m local.Produce) {
 		return
 	}
 	a.last++
-	a.add(c, &pending{produce: m, cost: size, writing: &writing{request: r, since: now}})
+	a.add(&pending{produce: m, cost: size, writing: &writing{request: r, since: now}})
 	if key := orderKeyOf(&m); len(a.held[key]) > 0 {
 		a.held[key] = append(a.held[key], a.last)
 		return

@@ -1,6 +1,7 @@
 package localactor
 
 import (
+	"fmt"
 	"reflect"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,14 +27,14 @@ func (a *Actor) onRequest(c *kit.Context, m local.Request) {
 		return
 	}
 	if api.Declines(a.options.Env, r.Body) {
-		m.Refuse(errFailed)
+		m.Refuse(fmt.Errorf("this node cannot serve the request now: %w", kit.ErrStopped))
 		return
 	}
 	name := a.name("call")
 	one := &pending{request: m}
 	one.child = c.Spawn(name, call.Spec(task, c.Self(), a.last, &a.options.Log))
 	a.byChild[one.child.ID()] = a.last
-	a.add(c, one)
+	a.add(one)
 	if ordered, is := task.(call.Ordered); is {
 		ordered.Send(one.child)
 	}

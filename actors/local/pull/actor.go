@@ -87,10 +87,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case fetch.Done:
 		a.onFetched(c, m)
-	case request.Check:
-		a.onCheck(c)
-	case request.Unknown:
-		a.onUnknown(m)
 	case Next:
 		a.onNext()
 	case End:
@@ -117,7 +113,6 @@ func (a *Actor) onStarted(c *kit.Context) {
 	}
 	o := a.options
 	a.fetcher = c.Spawn("fetch-1", fetch.Spec(o.Env, o.Sessions, request.Client{Listener: o.Listener}, &o.Log))
-	c.Every(request.CheckInterval, request.Check{})
 	a.oweReply()
 	c.OnReplace(a.sendOwed)
 	a.read()
@@ -144,19 +139,6 @@ func (a *Actor) reply(got Fetched) {
 		a.owed.Store(nil)
 	} else {
 		a.oweReply()
-	}
-}
-
-func (a *Actor) onCheck(c *kit.Context) {
-	if a.reading {
-		a.fetcher.Tell(request.Inquiry{Slot: a.turn, ReplyTo: c.Self()})
-	}
-}
-
-// onUnknown repeats a read whose request or response was lost.
-func (a *Actor) onUnknown(m request.Unknown) {
-	if a.reading && m.Slot == a.turn {
-		a.read()
 	}
 }
 

@@ -8,7 +8,7 @@
 //	loses     nothing: the caller knows which records it has
 //	mailbox   one by one
 //	blocks    on disk, when the records are not in the page cache
-//	receives  fetch.Done, Next, End, expired, request.Check, request.Unknown
+//	receives  fetch.Done, Next, End, expired
 //	sends     Fetched or Arrived to the caller; fetch.Read to its child
 //
 // A pull actor reads through a fetch actor, as a client connection does, so limits, checks, long polls and

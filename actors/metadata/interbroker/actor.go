@@ -115,8 +115,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onTerminated(c, m)
 	case ended:
 		a.finish(m.number, nil, errFailed)
-	case kit.Stopping:
-		a.onStopping()
 	}
 }
 
@@ -280,16 +278,4 @@ func (a *Actor) onExpire(c *kit.Context) {
 	a.timer.Stop()
 	a.expiry = time.Time{}
 	a.armTimer(c)
-}
-
-// onStopping answers all open requests.
-func (a *Actor) onStopping() {
-	for _, one := range a.open.Drain() {
-		one.Refuse(kit.ErrStopped)
-	}
-	for _, one := range kit.InOrder(a.served) {
-		if !one.own {
-			one.call.Refuse(kit.ErrStopped)
-		}
-	}
 }

@@ -105,7 +105,7 @@ func (w *world) ask(to int32, key string, version int16) {
 	r := kmsg.NewPtrFindCoordinatorRequest()
 	r.CoordinatorKey = key
 	r.SetVersion(version)
-	w.node[1].Tell(interbroker.Ask{Node: to, Request: r, Timeout: time.Second, ReplyTo: w.caller.Address, Token: 5})
+	interbroker.Call(w.node[1], interbroker.Ask{Node: to, Request: r, Timeout: time.Second, ReplyTo: w.caller.Address, Token: 5})
 }
 
 func (w *world) answered(t *testing.T) interbroker.Answered {
@@ -184,7 +184,7 @@ func TestQuestionsShareATimer(t *testing.T) {
 	ask := func(key string, timeout time.Duration) {
 		r := kmsg.NewPtrFindCoordinatorRequest()
 		r.CoordinatorKey = key
-		w.node[1].Tell(interbroker.Ask{Node: 1, Request: r, Timeout: timeout, ReplyTo: w.caller.Address})
+		interbroker.Call(w.node[1], interbroker.Ask{Node: 1, Request: r, Timeout: timeout, ReplyTo: w.caller.Address})
 	}
 	ask("later", 10*time.Second)
 	for range 100 {
@@ -211,7 +211,7 @@ func TestWhatCannotBeAskedIsRefused(t *testing.T) {
 	}
 	r := kmsg.NewPtrFetchRequest()
 	r.Version = 12
-	w.node[1].Tell(interbroker.Ask{Node: 1, Request: r, ReplyTo: w.caller.Address, Token: 5})
+	interbroker.Call(w.node[1], interbroker.Ask{Node: 1, Request: r, ReplyTo: w.caller.Address, Token: 5})
 	if m := w.answered(t); m.Err == nil {
 		t.Error("an API that is not served between brokers was answered")
 	}
@@ -261,7 +261,7 @@ func TestRepeatedMarkerIsNotServedBesideItsEarlierAttempt(t *testing.T) {
 		Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: "orders", Partitions: []int32{0, 1}}},
 	}}}
 	for range 3 {
-		node.Tell(interbroker.Ask{Node: 1, Request: request, ReplyTo: kit.AddressFor("caller", func(any) {})})
+		interbroker.Call(node, interbroker.Ask{Node: 1, Request: request, ReplyTo: kit.AddressFor("caller", func(any) {})})
 	}
 	if want := "start stop start "; events != want {
 		t.Errorf("got %q, want %q", events, want)

@@ -21,7 +21,15 @@ type Ask struct {
 // Refuse implements kit.Request.
 func (m Ask) Refuse(err error) { m.ReplyTo.Tell(Answered{Token: m.Token, Err: err}) }
 
-// Answered answers Ask. If there is no response, Err is an error of package link, or kit.ErrStopped. Unless
+// Call sends a request to the actor as a kit.Call, whose outcome goes to m.ReplyTo.
+func Call(actor kit.Address, m Ask) {
+	actor.Call(m.ReplyTo, 0, func(replyTo kit.Address) kit.Request {
+		m.ReplyTo = replyTo
+		return m
+	})
+}
+
+// Answered answers Ask. If there is no response, Err is an error of package link, or of kit. Unless
 // it is link.ErrDown or link.ErrBusy, the other broker may have executed the request.
 type Answered struct {
 	Token    uint64

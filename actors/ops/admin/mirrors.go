@@ -85,7 +85,7 @@ func (o *Options) respondOnMirrors(w http.ResponseWriter, r *http.Request, reque
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil:
 		writeJSON(w, http.StatusGatewayTimeout, Changed{Message: "no answer in time; ask again"})
-	case errors.Is(err, kit.ErrStopped):
+	case kit.IsGone(err):
 		writeJSON(w, http.StatusServiceUnavailable, Changed{Message: err.Error()})
 	case err != nil:
 		writeJSON(w, http.StatusConflict, Changed{Message: err.Error()})

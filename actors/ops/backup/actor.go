@@ -79,7 +79,6 @@ type job struct {
 	scheduled bool  // started by the schedule; its end schedules the next job of its kind
 	budget    int64 // of a scheduled verification
 	running   bool
-	result    atomic.Pointer[finished] // a copy of the message, in case that is lost
 }
 
 func (j *job) restores() bool { return j.Kind == Restore && !j.Options.DryRun }
@@ -104,10 +103,9 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Started:
 		a.onStarted(c)
 	case tick:
-		a.collectResults(c)
 		a.onTick(c)
 	case probed:
-		a.collectProbe(c)
+		a.onProbed(c, m)
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case served:
@@ -233,24 +231,11 @@ func (a *Actor) onProgressed(m progressed) {
 	}
 }
 
-// collectResults takes the results of background tasks whose message has not arrived.
-func (a *Actor) collectResults(c *kit.Context) {
-	a.collectProbe(c)
-	for _, open := range slices.Clone(a.open) {
-		if result := open.result.Load(); result != nil {
-			a.onFinished(c, *result)
-		}
-	}
-}
-
 func (a *Actor) onFinished(c *kit.Context, m finished) {
 	if errors.Is(m.err, jobs.ErrIncomplete) {
 		m.err = a.withUploadProblem(m.err)
 	}
 	at := a.find(m.job)
-	if at < 0 { // collectResults was faster.
-		return
-	}
 	one := a.open[at]
 	a.open = slices.Delete(a.open, at, at+1)
 	if !one.scheduled { // Scheduled jobs are never polled, and must not evict other results.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -63,8 +62,7 @@ type monitor struct {
 	verifyErr error     // of a verification at this node that stored no result, until there is a newer one
 
 	probing    bool
-	result     atomic.Pointer[probed] // of a probe that has ended
-	probed     time.Time              // when the last probe ended; zero if one is due
+	probed     time.Time // when the last probe ended; zero if one is due
 	probeErr   error
 	informed   bool // the last probe has shown which backups this cluster has
 	generation int  // incremented to invalidate the result of a running probe
@@ -200,17 +198,12 @@ func (a *Actor) maybeProbe(c *kit.Context) {
 		return err
 	}, func(err error) any {
 		result.err = err
-		m.result.Store(&result)
 		return result
 	})
 }
 
-func (a *Actor) collectProbe(c *kit.Context) {
+func (a *Actor) onProbed(c *kit.Context, result probed) {
 	m := &a.monitor
-	result := m.result.Swap(nil)
-	if result == nil {
-		return
-	}
 	if m.probing = false; result.generation != m.generation {
 		a.maybeProbe(c)
 		return

@@ -27,9 +27,7 @@ func (a *Actor) start(c *kit.Context, j *job) {
 		if err != nil {
 			result = nil
 		}
-		message := finished{job: number, result: result, err: err, probe: probe}
-		j.result.Store(&message)
-		return message
+		return finished{job: number, result: result, err: err, probe: probe}
 	})
 }
 

@@ -67,19 +67,16 @@ type Responded struct {
 // IsReply implements kit.Reply.
 func (Responded) IsReply() {}
 
-type (
-	tick struct{} // makes up for lost messages, and subscribes again after the metadata actor has restarted
-	scan struct{}
-)
+// scan is the timer message at which the actor compares its children and partitions with the image.
+type scan struct{}
 
 var errBusy = errors.New("too many requests about mirrors are open; try again")
 
 // Actor runs the mirrors of a node. See the package comment for its card.
 type Actor struct {
-	options    Options
-	local      site.Local
-	subscribed bool
-	nextScan   steps.Alarm
+	options  Options
+	local    site.Local
+	nextScan steps.Alarm
 
 	mirrors    map[string]*running
 	operations int // that are open
@@ -126,10 +123,9 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.Every(tickInterval, tick{})
-		a.onTick(c)
-	case tick:
-		a.onTick(c)
+		c.Every(tickInterval, scan{})
+		c.Follow(a.local.Metadata, metadata.Subscribe{Who: c.Self()})
+		a.scan(c)
 	case metadata.ImageChanged, partition.CopyLed:
 		a.schedule(c, settleTime)
 	case scan:
@@ -150,15 +146,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.reader.Close()
 		a.tasks.End()
 	}
-}
-
-func (a *Actor) onTick(c *kit.Context) {
-	if !a.subscribed {
-		a.subscribed = true
-		c.Watch(a.local.Metadata) // It comes first, so that no restart goes unnoticed.
-		a.local.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
-	}
-	a.scan(c)
 }
 
 func (a *Actor) isUnused() bool { return a.local.Image().Format() < image.MirrorFormat }
@@ -232,8 +219,6 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 		a.schedule(c, pause)
 	case strings.HasPrefix(m.Who.Name(), operationPrefix):
 		a.operations--
-	default:
-		a.subscribed = false
 	}
 }
 

@@ -66,7 +66,7 @@ func (a *Actor) approach(c *kit.Context, current *image.Image, topic *image.Topi
 	a.driver.token++
 	a.driver.busy[replica] = true
 	a.driver.open.Add(a.driver.token, replica, c.Now().Add(proposalTimeout))
-	replica.Core.Tell(group.Propose{
+	group.Call(replica.Core, 0, group.Propose{
 		Request: request, ReplyTo: c.Self(), Token: a.driver.token, Group: replica.Group,
 	})
 	return true

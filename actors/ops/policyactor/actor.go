@@ -57,20 +57,18 @@ type Actor struct {
 	resignAfter time.Time
 	retryAt     time.Time // of the timer
 
-	timer, resubscription kit.Reminder
+	timer kit.Reminder
 }
 
 type (
-	retry       struct{}
-	resync      struct{}
-	resubscribe struct{}
+	retry struct{}
+	poll  struct{}
 )
 
 const (
-	resubscribeAfter = 100 * time.Millisecond // is long enough for the broker to restart the metadata actor
-	submitTimeout    = 2 * time.Second
-	resignInterval   = 3 * time.Second
-	resyncInterval   = 3 * time.Second // bounds how long a missed event goes unnoticed
+	submitTimeout  = 2 * time.Second
+	resignInterval = 3 * time.Second
+	pollInterval   = 3 * time.Second // The view of the policy also changes without a message.
 )
 
 var retryBackoff = backoff.Policy{Min: 20 * time.Millisecond, Max: time.Second}
@@ -91,15 +89,12 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.Every(resyncInterval, resync{})
-		a.subscribe(c)
-	case resubscribe:
-		a.subscribe(c)
-	case resync: // advance reads the current state.
-	case kit.Terminated:
-		a.resubscription.Set(c, resubscribeAfter, resubscribe{})
-	case metadata.ImageChanged:
-		a.onImageChanged(c, m)
+		c.Every(pollInterval, poll{})
+		c.Follow(a.options.Metadata, metadata.Subscribe{Who: c.Self()})
+		if a.options.Peers != nil {
+			c.Follow(a.options.Raft, raftactor.Subscribe{Who: c.Self()})
+		}
+	case metadata.ImageChanged, poll: // advance reads the current state.
 	case metadata.Submitted:
 		a.onSubmitted(c, m)
 	case link.Up:
@@ -115,20 +110,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		return
 	}
 	a.advance(c)
-}
-
-func (a *Actor) subscribe(c *kit.Context) {
-	a.resubscription.Stop()
-	c.Watch(a.options.Metadata) // first, so that no restart goes unnoticed
-	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
-}
-
-// onImageChanged subscribes to the links again, because a restart of the Raft host restarts the metadata
-// actor.
-func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	if m.First && a.options.Peers != nil {
-		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
-	}
 }
 
 // advance takes the steps that are due, and tells the parent what has changed.
@@ -179,7 +160,7 @@ func (a *Actor) submit(c *kit.Context, i *image.Image, state *policy.State) {
 	revision := i.Policy()[image.PolicyRevision]
 	if revision != a.submitted || a.isDue(c, a.submitAfter, submitTimeout) {
 		a.submitted, a.submitAfter = revision, c.Now().Add(submitTimeout)
-		a.options.Metadata.Tell(metadata.Submit{
+		metadata.Call(a.options.Metadata, 0, metadata.Submit{
 			Request: state.Request(), Timeout: submitTimeout, ReplyTo: c.Self(),
 		})
 		a.wakeAt(c, a.submitAfter)

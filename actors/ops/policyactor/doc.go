@@ -11,7 +11,7 @@
 //	mailbox   one by one
 //	blocks    never; a background task waits for the bucket
 //	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Returned;
-//	          retry, resubscribe, bucketChecked, resync
+//	          retry, poll, bucketChecked
 //	sends     Changed to Options.Events; metadata.Subscribe, metadata.Submit; raftactor.Subscribe;
 //	          group.Transfer; link.Call
 //

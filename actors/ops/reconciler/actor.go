@@ -72,24 +72,16 @@ type Actor struct {
 	timer   kit.Reminder // of the next round
 	soon    bool         // the timer was set because something has changed
 
-	resubscription kit.Reminder
-	image          *image.Image // of the last metadata.ImageChanged
-	submittedAt    time.Time    // of the last plan
+	submittedAt time.Time // of the last plan
 }
 
 // round is the timer message that starts a round.
 type round struct{}
 
-// resubscribe is the timer message that subscribes to the actors that were restarted.
-type resubscribe struct{}
+// look is the timer message at which the actor notes for how long nodes and disks have been offline.
+type look struct{}
 
-// resync is the timer message that makes up for missed events.
-type resync struct{}
-
-const resyncInterval = 3 * time.Second
-
-// resubscribeAfter is long enough for the broker to restart the metadata actor.
-const resubscribeAfter = 100 * time.Millisecond
+const lookInterval = 3 * time.Second
 
 // Spec returns how to spawn the reconciler.
 func Spec(options Options) kit.Spec {
@@ -111,15 +103,14 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.Every(resyncInterval, resync{})
-		a.subscribe(c)
-	case resubscribe:
-		a.subscribe(c)
-	case resync:
-		a.onResync(c)
+		c.Every(lookInterval, look{})
+		c.Follow(a.options.Metadata, metadata.Subscribe{Who: c.Self(), Reconciler: true})
+		if a.options.Peers != nil {
+			c.Follow(a.options.Raft, raftactor.Subscribe{Who: c.Self()})
+		}
+	case look:
+		a.observe(a.options.Image(), c.Now())
 		a.checkOffline(c)
-	case kit.Terminated:
-		a.resubscription.Set(c, resubscribeAfter, resubscribe{})
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
 	case metadata.ControllerChanged, link.Up, link.Down, health.Changed:
@@ -143,30 +134,9 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-func (a *Actor) subscribe(c *kit.Context) {
-	a.resubscription.Stop()
-	c.Watch(a.options.Metadata) // first, so that no restart goes unnoticed
-	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self(), Reconciler: true})
-}
-
-// onImageChanged also subscribes to the links, because a restart of the Raft host restarts the metadata
-// actor.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	if m.First && a.options.Peers != nil {
-		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
-	}
-	a.image = m.Image
 	a.caughtUp = a.caughtUp || m.CaughtUp
 	a.onChange(c)
-}
-
-// onResync subscribes again if the actor is behind. The image that answers this starts a round.
-func (a *Actor) onResync(c *kit.Context) {
-	current := a.options.Image()
-	a.observe(current, c.Now())
-	if !a.caughtUp || a.image != current || a.controls() && !a.timer.IsSet() {
-		a.subscribe(c)
-	}
 }
 
 func (a *Actor) nextToken() uint64 {

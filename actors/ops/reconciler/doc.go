@@ -14,7 +14,7 @@
 //	blocks    on disk, to read its free space; a round takes time in proportion to the partitions
 //	receives  Describe; metadata.ImageChanged, metadata.ControllerChanged,
 //	          metadata.Submitted; replicamanager.ForceRemoved; link.Up, link.Down, link.Incoming,
-//	          link.Returned; health.Changed; round, resubscribe, resync
+//	          link.Returned; health.Changed; round, look
 //	sends     Described; metadata.Subscribe, metadata.Submit; replicamanager.ForceRemove;
 //	          raftactor.Subscribe; link.Call, link.Answer
 //

@@ -63,8 +63,10 @@ func (a *Actor) advanceRemovals(c *kit.Context, in placement.Input, plan placeme
 			r.obstacle = ""
 		case len(a.submitted) == 0 && a.usage.complete: // it needs the new assignments
 			r.begin(a.nextToken(), lifecycle, now)
-			a.options.Partitions.Tell(replicamanager.ForceRemove{
-				Broker: broker.ID, Silence: lifecycle.ForceAfter, ReplyTo: c.Self(), Token: r.token,
+			a.options.Partitions.Call(c.Self(), 0, func(replyTo kit.Address) kit.Request {
+				return replicamanager.ForceRemove{
+					Broker: broker.ID, Silence: lifecycle.ForceAfter, ReplyTo: replyTo, Token: r.token,
+				}
 			})
 		}
 	}

@@ -179,7 +179,7 @@ func (a *Actor) maybeSubmitFindings(c *kit.Context) {
 
 func (a *Actor) submit(c *kit.Context, request any) (token uint64) {
 	token = a.nextToken()
-	a.options.Metadata.Tell(metadata.Submit{
+	metadata.Call(a.options.Metadata, 0, metadata.Submit{
 		Request: request, Timeout: submitTimeout, ReplyTo: c.Self(), Token: token,
 	})
 	return token

@@ -6,15 +6,10 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/pace"
 )
 
-const (
-	// resyncEvery is how often the actors look for lost messages.
-	resyncEvery = 15 * time.Second
-	adjustEvery = time.Second
-)
+const adjustEvery = time.Second
 
 // Spec says how to make the actor.
 func Spec(o Options) kit.Spec {
@@ -34,7 +29,6 @@ func Spec(o Options) kit.Spec {
 type cleaner struct {
 	options   Options
 	metrics   *metrics
-	timers    resync.Timers
 	adjusting bool              // an adjust is on its way
 	shards    map[string]*shard // those with compacted logs
 	slots     []*slot           // one for each compactor, by its number
@@ -45,13 +39,12 @@ type cleaner struct {
 
 // Receive implements kit.Actor.
 func (a *cleaner) Receive(c *kit.Context) {
-	a.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
 	case tick:
 		a.look(c, true)
-		a.timers.After(c, a.options.pace().Interval, tick{})
+		c.After(a.options.pace().Interval, tick{})
 	case Look:
 		a.look(c, true)
 	case again:
@@ -68,8 +61,7 @@ func (a *cleaner) Receive(c *kit.Context) {
 }
 
 func (a *cleaner) onStarted(c *kit.Context) {
-	a.timers.Start(c, resyncEvery)
-	a.timers.After(c, a.options.pace().Interval, tick{})
+	c.After(a.options.pace().Interval, tick{})
 	a.addSlot(c)
 	a.publish(c.Now())
 }
@@ -106,7 +98,7 @@ func (a *cleaner) advance(c *kit.Context) {
 	a.metrics.running.Set(float64(len(compactions(tasks))))
 	if len(tasks) > 0 && !a.adjusting {
 		a.adjusting = true
-		a.timers.After(c, adjustEvery, adjust{})
+		c.After(adjustEvery, adjust{})
 	}
 }
 

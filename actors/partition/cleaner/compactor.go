@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/pace"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -32,7 +31,6 @@ type compactor struct {
 	options *Options
 	metrics *metrics
 	slot    *slot
-	timers  resync.Timers
 	steps   uint64                   // the number of the newest step
 	job     *partitionlog.Compaction // nil unless a compaction runs
 	begun   time.Time                // of the job
@@ -50,13 +48,11 @@ func compactorSpec(o *Options, metrics *metrics, s *slot) kit.Spec {
 
 // Receive implements kit.Actor.
 func (a *compactor) Receive(c *kit.Context) {
-	a.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		c.OnReplace(a.closeJob)
-		a.timers.Start(c, resyncEvery)
 		a.maybeBegin(c)
-	case assigned, resync.Tick:
+	case assigned:
 		a.maybeBegin(c)
 	case step:
 		a.onStep(c, m)
@@ -170,9 +166,9 @@ func (a *compactor) sleep(c *kit.Context) {
 	a.steps++
 	if pause := min(a.wait, maxSleep); pause > 0 {
 		a.wait -= pause
-		a.timers.After(c, pause, step{a.steps})
+		c.After(pause, step{a.steps})
 	} else {
-		a.timers.Tell(c, step{a.steps})
+		c.Self().Tell(step{a.steps})
 	}
 }
 

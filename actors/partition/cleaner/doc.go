@@ -20,7 +20,7 @@
 //	loses     the keys in memory and the current group of segments; the next compaction starts again there
 //	mailbox   one by one
 //	blocks    on disk: it reads and writes a chunk of a log per turn
-//	receives  assigned (cleaner), resync.Tick, step (private)
+//	receives  assigned (cleaner), step (private)
 //	sends     finished (cleaner)
 //
 // The cleaner regularly has each storage shard scanned for logs that are due for compaction, and takes those

@@ -15,10 +15,10 @@ type adjust struct{}
 // respawn replaces a failed compactor after its backoff.
 type respawn struct{ number int }
 
-// finished says that a task is done. If it is lost, the next adjust finds that out.
+// finished says that a task is done.
 type finished struct{}
 
-// assigned says that the slot of a compactor has a task. If it is lost, the next resync.Tick finds that out.
+// assigned says that the slot of a compactor has a task.
 type assigned struct{}
 
 // step continues the task of a compactor. Only the newest one counts.

@@ -122,6 +122,6 @@ func (a *cleaner) onTerminated(c *kit.Context, m kit.Terminated) {
 		t.done.Store(true)
 	}
 	wait, _ := slot.restarts.Failed(c.Now()) // without a limit there is always a wait
-	a.timers.After(c, wait, respawn{at})
+	c.After(wait, respawn{at})
 	a.advance(c)
 }

@@ -152,7 +152,7 @@ func (a *cleaner) maybeAskForCheckpoints(c *kit.Context, s *shard) {
 	for _, group := range held {
 		s.Janitor.Tell(janitor.Wanted{Group: group})
 	}
-	a.timers.After(c, checkpointWait, again{})
+	c.After(checkpointWait, again{})
 }
 
 // settle takes the result of a task.

@@ -136,20 +136,3 @@ func TestAPanicCostsOneLogOneInterval(t *testing.T) {
 		t.Error("the first log is not tried again")
 	}
 }
-
-func TestLostMessagesCostOnlyTime(t *testing.T) {
-	for _, message := range []string{"cleaner.assigned", "cleaner.step", "cleaner.finished", "cleaner.adjust"} {
-		for skip := range 4 {
-			inBubble(t, func(w *world) {
-				replica := w.host("a", 1, true, 2000)
-				_, err := w.faults.Add(kit.Fault{Path: "**", Message: message, Do: kit.Drop, Nth: skip + 1, Times: 1})
-				w.must(err)
-				w.cleaner.Tell(Look{})
-				time.Sleep(55 * time.Second)
-				if !isCompacted(replica) || w.metric(running) != 0 {
-					t.Errorf("%s number %d is lost: the compaction has not ended", message, skip+1)
-				}
-			})
-		}
-	}
-}

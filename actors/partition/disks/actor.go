@@ -10,7 +10,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/janitor"
@@ -51,7 +50,6 @@ type child struct {
 
 type actor struct {
 	options     Options
-	inbox       resync.Inbox[storage.Opened]
 	children    []*child
 	further     []*shard.Shard          // the open ones
 	shards      *shard.Set              // nil until each is open or has failed
@@ -67,7 +65,7 @@ func (a *actor) Receive(c *kit.Context) {
 	case kit.Started:
 		a.onStarted(c)
 	case storage.Opened:
-		a.inbox.Drain(c, a.onOpened)
+		a.onOpened(c, m)
 	case tick:
 		a.onTick(c)
 	case janitor.CheckpointNow:
@@ -103,7 +101,7 @@ func (a *actor) open(c *kit.Context, sites []shard.Site) {
 		a.children = append(a.children, &child{name: name, site: site})
 		config := a.options.Storage(site)
 		config.Dir, config.Site, config.Parent = site.Path(), site, a.options.Layout.Parent(site)
-		config.Opened, config.Log = a.inbox.Address(c.Self()), config.Log.With().Str("shard", site.Path()).Logger()
+		config.Opened, config.Log = c.Self(), config.Log.With().Str("shard", site.Path()).Logger()
 		config.Recorded = a.recorded
 		c.Spawn(name, storage.Spec(config))
 	}
@@ -139,7 +137,6 @@ func (a *actor) maybeAnnounce(c *kit.Context) {
 }
 
 func (a *actor) onTick(c *kit.Context) {
-	a.inbox.Drain(c, a.onOpened)
 	a.stopFailed(c)
 	if a.recordMarks(c) {
 		a.advanceHome()
@@ -192,6 +189,6 @@ func (a *actor) onCheckpointsMade(m janitor.CheckpointsMade) {
 func (a *actor) refuseCheckpoints() {
 	if all := a.checkpoints; all != nil {
 		a.checkpoints = nil
-		all.request.Refuse(kit.ErrStopped)
+		all.request.Refuse(kit.ErrOutcomeUnknown)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -32,16 +31,15 @@ const (
 
 	checkpointPoll     = 5 * time.Millisecond
 	maxCheckpointPolls = 1000
-	// holdTicks bounds how long a round keeps the replica from writing checkpoints.
-	holdTicks = 10
-	// replyTicks is how long a reply may take.
-	replyTicks = 30
+	// maxHold bounds how long a round keeps the replica from writing checkpoints.
+	maxHold      = 10 * time.Second
+	replyTimeout = 30 * time.Second
 )
 
-var (
-	errNoReply = errors.New("a reply is overdue")
-	errBehind  = errors.New("the replica has not applied its log yet")
-)
+var errBehind = errors.New("the replica has not applied its log yet")
+
+// holdOver is the timer message for maxHold.
+type holdOver struct{}
 
 // step is the timer message that continues the work.
 type step struct{}
@@ -66,15 +64,13 @@ type copier struct {
 	table    *Table
 	progress *Progress
 	future   *partition.Future
-	timers   resync.Timers
 	next     func(*kit.Context) // what the next step does
-	waiting  int                // ticks since a request, counted from 1; 0 if none is open
 
 	source    applier.SnapshotSource // of the present round; nil between rounds
 	position  wal.Checkpoint         // of that source, without Machine
 	chunks    int
 	bytes     int64
-	held      int // ticks since the round has begun to hold checkpoints, counted from 1; 0 if it does not
+	held      kit.Alarm // sends holdOver while the round holds checkpoints
 	lastBytes int64
 	growing   int
 	setbacks  int
@@ -86,24 +82,21 @@ type copier struct {
 
 // Receive implements kit.Actor.
 func (a *copier) Receive(c *kit.Context) {
-	a.timers.Observe(c)
 	if _, stops := c.Message().(kit.Stopping); !stops && a.progress.Outcome() != nil {
 		return
 	}
 	switch m := c.Message().(type) {
 	case kit.Started:
-		a.timers.Start(c, resync.Period)
 		a.future = a.to.NewFuture(a.replica)
 		a.beginRound(c)
 	case applier.SnapshotOpened:
 		a.onOpened(c, m)
 	case group.Transferred:
-		a.waiting = 0
 		a.beginRound(c)
 	case step:
 		a.next(c)
-	case resync.Tick:
-		a.onTick(c)
+	case holdOver:
+		a.hold(c, false)
 	case kit.Stopping:
 		a.closeSource()
 		a.future.Close()
@@ -112,29 +105,16 @@ func (a *copier) Receive(c *kit.Context) {
 
 func (a *copier) after(c *kit.Context, delay time.Duration, next func(*kit.Context)) {
 	if a.next = next; delay > 0 {
-		a.timers.After(c, delay, step{})
+		c.After(delay, step{})
 	} else {
-		a.timers.Tell(c, step{})
-	}
-}
-
-func (a *copier) onTick(c *kit.Context) {
-	if a.held > 0 {
-		if a.held++; a.held > holdTicks {
-			a.hold(c, false)
-		}
-	}
-	if a.waiting > 0 {
-		if a.waiting++; a.waiting > replyTicks {
-			a.end(c, Outcome{Err: errNoReply})
-		}
+		c.Self().Tell(step{})
 	}
 }
 
 func (a *copier) hold(c *kit.Context, on bool) {
 	c.Guard(func() { a.replica.HoldCheckpoints(on) })
-	if a.held = 0; on {
-		a.held = 1
+	if a.held.Stop(); on {
+		a.held.Set(c, maxHold, holdOver{})
 	}
 }
 
@@ -144,12 +124,12 @@ func (a *copier) beginRound(c *kit.Context) {
 		return
 	}
 	a.hold(c, a.closing)
-	a.waiting = 1
-	a.replica.Core.Tell(applier.OpenSnapshot{Have: a.future.Have(), ReplyTo: c.Self()})
+	a.replica.Core.Call(c.Self(), replyTimeout, func(replyTo kit.Address) kit.Request {
+		return applier.OpenSnapshot{Have: a.future.Have(), ReplyTo: replyTo}
+	})
 }
 
 func (a *copier) onOpened(c *kit.Context, m applier.SnapshotOpened) {
-	a.waiting = 0
 	if m.Err != nil {
 		a.retry(c, m.Err)
 		return
@@ -225,7 +205,7 @@ func (a *copier) endRound(c *kit.Context) {
 	a.lastBytes, a.setbacks = a.bytes, 0
 	a.progress.fallsBehind.Store(a.growing >= growingRounds)
 	switch {
-	case a.closing && a.held > 0:
+	case a.closing && a.held.IsSet():
 		a.position.Machine = machine
 		a.end(c, Outcome{Checkpoint: a.position})
 	case a.closing && !a.prepared:
@@ -251,8 +231,9 @@ func (a *copier) prepare(c *kit.Context) {
 		a.beginRound(c)
 		return
 	}
-	a.waiting = 1
-	a.replica.Core.Tell(group.Transfer{ReplyTo: c.Self()})
+	a.replica.Core.Call(c.Self(), replyTimeout, func(replyTo kit.Address) kit.Request {
+		return group.Transfer{ReplyTo: replyTo}
+	})
 }
 
 func (a *copier) closeSource() {

@@ -4,7 +4,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -37,7 +36,6 @@ type remover struct {
 	options  *partition.Options
 	progress *Progress
 	missing  int // replies
-	ticks    int
 }
 
 // Receive implements kit.Actor.
@@ -45,13 +43,8 @@ func (a *remover) Receive(c *kit.Context) {
 	var err error
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.Every(resync.Period, resync.Tick{})
 	case walactor.Appended:
 		a.missing, err = a.missing-1, m.Err
-	case resync.Tick:
-		if a.ticks++; a.ticks > replyTicks {
-			err = errNoReply
-		}
 	default:
 		return
 	}

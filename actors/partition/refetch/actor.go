@@ -128,7 +128,7 @@ func (a *actor) onStarted(c *kit.Context) {
 		}
 	}
 	c.Guard(func() { a.onDamage(func() { self.Tell(found{}) }) })
-	c.Every(callTimeout, tick{}) // This makes up for any lost message.
+	c.Every(callTimeout, tick{}) // It ends the waits for peers, and begins the next attempts.
 	a.onTick(c)
 }
 

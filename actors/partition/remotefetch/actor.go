@@ -45,7 +45,7 @@ type tick struct{}
 type ended struct {
 	request *partitionlog.RemoteFetch
 	err     error
-	refusal *sync.Once // The message may be refused although the actor takes the result.
+	refusal *sync.Once // The message may be refused after the actor has handled it and failed.
 }
 
 // Refuse fails the request of a failed download if the actor has stopped before it got this message.
@@ -87,25 +87,14 @@ func (a *actor) Receive(c *kit.Context) {
 		c.Every(time.Second, tick{})
 	case *partitionlog.RemoteFetch:
 		a.onFetch(c, m)
-	case ended, rechecked:
-		a.takeResults(c)
+	case ended:
+		a.onEnded(c, m)
+	case rechecked:
+		a.onRechecked(c, m)
 	case tick:
-		a.takeResults(c)
 		a.onTick(c)
 	case kit.Stopped:
 		a.onStopped()
-	}
-}
-
-// takeResults handles the results of the tasks that have ended.
-func (a *actor) takeResults(c *kit.Context) {
-	for result := a.tasks.TakeResult(); result != nil; result = a.tasks.TakeResult() {
-		switch m := result.(type) {
-		case ended:
-			a.onEnded(c, m)
-		case rechecked:
-			a.onRechecked(c, m)
-		}
 	}
 }
 
@@ -121,7 +110,7 @@ func (a *actor) startDownloads(c *kit.Context) {
 		r := a.waiting[next]
 		a.running++
 		d := download{a.options.Prefix, a.metrics, r}
-		a.tasks.GoAndKeep(c, d.run, func(err error) any { return ended{r, err, new(sync.Once)} })
+		a.tasks.Go(c, d.run, func(err error) any { return ended{r, err, new(sync.Once)} })
 		c.Guard(func() { a.waiting = slices.Delete(a.waiting, next, next+1) })
 	}
 }

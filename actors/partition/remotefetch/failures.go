@@ -63,7 +63,7 @@ func (a *actor) reviewFailures(c *kit.Context) {
 	f.rechecking = true
 	r := f.open[0].request
 	d := download{a.options.Prefix, a.metrics, r}
-	a.tasks.GoAndKeep(c, func(ctx context.Context) error { return d.fetch(ctx, r.Check) },
+	a.tasks.Go(c, func(ctx context.Context) error { return d.fetch(ctx, r.Check) },
 		func(err error) any { return rechecked{r, err} })
 }
 

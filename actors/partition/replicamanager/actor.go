@@ -15,7 +15,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -90,9 +89,7 @@ type Peers interface {
 // tables, and also for their reads of those parts of the tables that have no lock.
 type Actor struct {
 	options    Options
-	timers     resync.Timers
 	ticks      int
-	published  uint64 // the version of the node's image at the last tick
 	moveTokens uint64 // counts the requests of moves to a WAL
 	cleaner    kit.Spec
 	cleaning   kit.Restarts // restart backoff of the cleaner
@@ -149,7 +146,7 @@ func Spec(options Options) kit.Spec {
 
 // connect builds the parts. It waits for the first turn, since some of them need the context.
 func (a *Actor) connect(c *kit.Context) {
-	o, timers := &a.options, &a.timers
+	o := &a.options
 	cluster, index, places, actors, planner := &a.cluster, &a.index, &a.places, &a.actors, &a.planner
 	a.cluster = clusterView{
 		self: o.NodeID, directory: o.Directory, metadata: o.Metadata, peers: o.Peers,
@@ -160,16 +157,16 @@ func (a *Actor) connect(c *kit.Context) {
 		context: c, table: o.Table, leaders: o.Leaders, raft: o.Raft,
 		followed: map[image.TopicID]*image.Topic{}, tracked: map[wal.GroupID]*trackedPartition{},
 	}
-	a.places = shardPlaces{c, cluster, index, timers, o.Shards, o.Partitions}
+	a.places = shardPlaces{context: c, cluster: cluster, index: index, shards: o.Shards, options: o.Partitions}
 	a.actors = replicaActors{cluster, index, places, map[string]*hosted{}, map[string]*hosted{}}
 	a.tracker = leaderTracker{
-		cluster: cluster, index: index, timers: timers, moved: o.Moved, knownRoutes: map[int32]route{},
+		cluster: cluster, index: index, moved: o.Moved, knownRoutes: map[int32]route{},
 		announcer: announcer{
 			cluster: cluster, index: index, unannounced: map[wal.GroupID]struct{}{}, repeats: map[wal.GroupID]int{},
 			fullSyncs: map[int32]map[wal.GroupID]struct{}{}, paths: map[int32]int32{},
 		},
 	}
-	a.balancer = leaderBalancer{cluster: cluster, index: index, actors: actors, timers: timers, health: o.Health}
+	a.balancer = leaderBalancer{cluster: cluster, index: index, actors: actors, health: o.Health}
 	a.requests = moveRequests{
 		places: places, requested: map[string]string{}, preferred: map[string]string{},
 		pins: pins{Pins: datadir.Pins{Partitions: map[string]bool{}}},
@@ -179,7 +176,7 @@ func (a *Actor) connect(c *kit.Context) {
 		backoffs: map[string]moveBackoff{}, overheads: map[string]int64{},
 		givenUp: map[wal.GroupID]bool{}, byName: map[string]*move{},
 	}
-	a.unknown = unknownGroups{cluster: cluster, index: index, places: places, timers: timers}
+	a.unknown = unknownGroups{cluster: cluster, index: index, places: places}
 	a.leftovers = leftovers{
 		context: c, cluster: cluster, index: index, places: places, planner: planner, actors: actors,
 		unknown: &a.unknown, ticks: &a.ticks, workers: map[string]*worker{}, removalDue: map[*mover.Leftover]int{},
@@ -189,16 +186,16 @@ func (a *Actor) connect(c *kit.Context) {
 		unknown: &a.unknown, deleted: o.Deleted, forgetting: map[wal.GroupID]stray{},
 	}
 	a.witnesses = witnesses{
-		cluster: cluster, index: index, places: places, planner: planner, actors: actors, timers: timers,
+		cluster: cluster, index: index, places: places, planner: planner, actors: actors,
 		begun: map[wal.GroupID]bool{}, stopping: map[wal.GroupID]stoppingWitness{},
 		failed: map[wal.GroupID]witnessFailure{},
 	}
 	a.reassignments = reassignments{
-		cluster: cluster, actors: actors, balancer: &a.balancer, witnesses: &a.witnesses, timers: timers,
+		cluster: cluster, actors: actors, balancer: &a.balancer, witnesses: &a.witnesses,
 		completing: map[wal.GroupID]removalReport{}, nextBarrier: map[wal.GroupID]uint64{},
 	}
 	a.recovery = recovery{
-		cluster: cluster, index: index, places: places, planner: planner, timers: timers,
+		cluster: cluster, index: index, places: places, planner: planner,
 		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]*quorumCheck{},
 		needOperator: map[string]struct{}{},
 	}
@@ -206,7 +203,6 @@ func (a *Actor) connect(c *kit.Context) {
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
-	a.timers.Observe(c)
 	a.planner.placing = nil
 	switch m := c.Message().(type) {
 	case kit.Started:
@@ -221,8 +217,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onLed(c, m)
 	case partition.Deleted:
 		a.onDeleted(c, m)
-	case resync.Tick:
-		a.onResync(c)
+	case tick:
+		a.onTick(c)
 	case kit.ChildFailed:
 		a.onChildFailed(c, m)
 	case kit.Terminated:
@@ -231,8 +227,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.actors.onRebuild(c, m)
 	case clean:
 		a.spawnCleaner(c)
-	case resubscribe:
-		a.subscribe(c)
 	case placeAgain:
 		a.onPlaceAgain(c)
 	case sweepFolders:
@@ -247,8 +241,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		}
 	case raftactor.Stopped:
 		a.onGroupStopped(c, m)
-	case kit.Stopping:
-		a.onStopping(c)
 	default:
 		a.receiveStorage(c, m)
 	}
@@ -297,10 +289,6 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 		a.onSubmitted(c, m)
 	case complete:
 		a.reassignments.onComplete(c, m.group)
-	case replyOverdue:
-		panic(errReplyLost)
-	case stopOverdue:
-		delete(a.witnesses.stopping, m.group)
 	case retryBarrier:
 		a.reassignments.sendBarrier(c)
 	case transferQueued:
@@ -338,7 +326,6 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 
 // onSubmitted passes a reply of the controller to the part that has asked.
 func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
-	a.timers.Cancel(replyOverdue{m.Token})
 	switch {
 	case m.Token&recoveryToken != 0:
 		a.recovery.onReconfigured(c, m)
@@ -347,21 +334,4 @@ func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 	case m.Token != witnessToken: // The next check of the witnesses finds what is left to report.
 		a.reassignments.onCompleted(c, m)
 	}
-}
-
-// onStopping answers all requests that wait for this manager. Otherwise they would wait for their deadlines,
-// and a stopping node would wait for them.
-func (a *Actor) onStopping(c *kit.Context) {
-	a.tracker.waiters.stop(c.Failed())
-	a.transfers.stop(c.Failed())
-	a.recovery.stop(c.Failed())
-}
-
-// isSame reports whether message is a request that waits. The request must be comparable, or a link.Incoming.
-func isSame(request kit.Request, message any) bool {
-	if call, is := request.(link.Incoming); is {
-		other, is := message.(link.Incoming)
-		return is && call.Token == other.Token && call.ReplyTo.Equal(other.ReplyTo)
-	}
-	return request == message
 }

@@ -91,17 +91,6 @@ func (a *leaderWaiters) seen(i *image.Image) {
 	}
 }
 
-// stop answers all waiting requests, except the one that made the manager panic, which kit has answered.
-func (a *leaderWaiters) stop(failed any) {
-	failedRequest, _ := failed.(AwaitLeaders)
-	for _, waiter := range a.list {
-		if waiter.Token != failedRequest.Token || !waiter.ReplyTo.Equal(failedRequest.ReplyTo) {
-			waiter.ReplyTo.Tell(LeadersReady{Token: waiter.Token})
-		}
-	}
-	a.list = nil
-}
-
 // settled takes a topic off the waiting requests, and answers those that wait for nothing else.
 func (a *leaderWaiters) settled(id image.TopicID) {
 	a.list = slices.DeleteFunc(a.list, func(waiter *leaderWaiter) bool {

@@ -21,11 +21,10 @@
 //	          metadata.ImageChanged, metadata.Submitted, metadata.CheckDiskReplacement, AwaitLeaders,
 //	          TransferLeadership, ForceRemove, partition.Led, partition.Deleted, sweep, group.Proposed,
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,
-//	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce,
+//	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, announce,
 //	          refreshLeaders, balance, checkWitnesses, complete, checkQuorumLoss, stateDeadline, link.Up,
 //	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier, transferQueued,
-//	          walactor.Loaded, copyStray, link.Relayed, health.Changed, resync.Tick, replyOverdue,
-//	          stopOverdue
+//	          walactor.Loaded, copyStray, link.Relayed, health.Changed, tick
 //	sends     DiskGivenUp,
 //	          LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
@@ -41,7 +40,7 @@
 // # Parts
 //
 // Actor follows the image (reconcile.go, hosting.go), takes the steps of a move between shards
-// (move_switch.go), and makes up for lost messages (resync.go). The state belongs to its parts:
+// (move_switch.go), and runs periodic checks (periodic_checks.go). The state belongs to its parts:
 //
 //	clusterView       cluster_view.go         the image, and which nodes are reachable
 //	groupIndex        group_index.go          the partition, replica and witness of each Raft group

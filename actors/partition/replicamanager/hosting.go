@@ -175,21 +175,19 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	}
 }
 
-// onTerminated subscribes again if the metadata actor has stopped, and otherwise follows the end of a child.
+// onTerminated follows the end of a child.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	name := m.Who.Name()
 	switch local := a.actors.names[name]; {
-	case m.Who.Equal(a.options.Metadata):
-		a.timers.After(c, resubscribeAfter, resubscribe{})
 	case name == nameCleaner:
 		wait, _ := a.cleaning.Failed(c.Now()) // without a limit there is always a wait
-		a.timers.After(c, wait, clean{})
+		c.After(wait, clean{})
 	case strings.HasPrefix(name, moverPrefix):
 		a.onMoverTerminated(c, name[len(moverPrefix):])
 	case local == nil:
 	case local.terminated():
 		wait, _ := local.restarts.Failed(c.Now()) // There is no limit. The Raft group keeps running meanwhile.
-		a.timers.After(c, wait, rebuild{local})
+		c.After(wait, rebuild{local})
 	case local.state == pausing:
 		delete(a.actors.names, name)
 		a.onSourceStopped(c, local)

@@ -10,7 +10,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -42,7 +41,6 @@ type leaderBalancer struct {
 	cluster *clusterView
 	index   *groupIndex
 	actors  *replicaActors
-	timers  *resync.Timers
 	health  *health.Monitor
 	queue   []wal.GroupID // the oldest first
 }
@@ -66,7 +64,7 @@ func (lb *leaderBalancer) check(c *kit.Context, p image.Partition, replica *part
 	}
 	if local := lb.actors.hosting(replica); local != nil && !local.queued {
 		if len(lb.queue) == 0 {
-			lb.timers.After(c, transferInterval, transferQueued{})
+			c.After(transferInterval, transferQueued{})
 		}
 		local.queued, lb.queue = true, append(lb.queue, p.Group)
 	}
@@ -86,7 +84,7 @@ func (lb *leaderBalancer) onTransferQueued(c *kit.Context) {
 		}
 	}
 	if lb.queue = lb.queue[count:]; len(lb.queue) > 0 {
-		lb.timers.After(c, transferInterval, transferQueued{})
+		c.After(transferInterval, transferQueued{})
 	}
 }
 

@@ -19,7 +19,6 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -33,7 +32,6 @@ type partOwner struct {
 	clock   *kittest.Clock
 	self    kit.Address
 	sent    *kittest.Probe // stands for the metadata actor, the Raft host and groups, and the WALs
-	timers  *resync.Timers
 	cluster *clusterView
 	index   *groupIndex
 	actors  *replicaActors
@@ -49,7 +47,7 @@ func (healthyPeers) Leaving(int32) bool { return false }
 
 // newPartOwner returns an owner with the image after some commands. Its index is empty.
 func newPartOwner(t *testing.T, commands ...*metadatapb.Command) *partOwner {
-	o := &partOwner{t: t, timers: new(resync.Timers)}
+	o := &partOwner{t: t}
 	o.system, o.clock = kittest.NewInline(t)
 	o.sent = kittest.NewProbe(o.system, "sent")
 	o.self = o.system.Spawn("owner", kit.Spec{New: func() kit.Actor { return kit.Func(o.receive) }})
@@ -71,7 +69,6 @@ func newPartOwner(t *testing.T, commands ...*metadatapb.Command) *partOwner {
 }
 
 func (o *partOwner) receive(c *kit.Context) {
-	o.timers.Observe(c)
 	if run, is := c.Message().(func(*kit.Context)); is {
 		run(c)
 	} else {
@@ -174,7 +171,7 @@ func TestIndexListsReplicasByTopicAndPartition(t *testing.T) {
 
 func TestTrackerCountsExactlyThePartitionsWithoutAReadyLeader(t *testing.T) {
 	o := newPartOwner(t, largeTopic(3, 2, 3))
-	lt, a := leaderTracker{cluster: o.cluster, index: o.index, timers: o.timers}, o.cluster.image.Topic("a")
+	lt, a := leaderTracker{cluster: o.cluster, index: o.index}, o.cluster.image.Topic("a")
 	learn := func(index int, l partition.Leadership) func(*kit.Context) {
 		return func(c *kit.Context) { lt.learn(c, a.Partitions[index].Group, &l, l.Node) }
 	}
@@ -210,7 +207,7 @@ func TestTrackerSweepsLeadersOfDeletedGroupsButNotOfFutureOnes(t *testing.T) {
 	o := newPartOwner(t, topicOf("a", topic(1), 2), topicOf("b", topic(2), 2))
 	existing, deleted, future := o.partition("a").Group, o.partition("b").Group, o.cluster.image.NextGroup()
 	o.cluster.image, _ = o.cluster.image.Apply(remove(topic(2)))
-	lt := leaderTracker{cluster: o.cluster, index: o.index, timers: o.timers}
+	lt := leaderTracker{cluster: o.cluster, index: o.index}
 	o.do(func(c *kit.Context) {
 		lt.trackTopic(c, o.cluster.image.Topic("a"))
 		for _, id := range []wal.GroupID{existing, deleted, future} {
@@ -228,7 +225,7 @@ func TestBalancerQueuesAGroupOnceAndTransfersInBatches(t *testing.T) {
 	for _, replica := range o.addReplicas("a", new(partition.Options)) {
 		o.lead(replica, o.cluster.image.Topic("a").Partitions[replica.Partition].Replicas)
 	}
-	lb := leaderBalancer{cluster: o.cluster, index: o.index, actors: o.actors, timers: o.timers}
+	lb := leaderBalancer{cluster: o.cluster, index: o.index, actors: o.actors}
 	o.do(lb.checkAll)
 	o.do(lb.checkAll)
 	for i, want := range []int{maxBalanceTransfers, 1, 0} {
@@ -252,7 +249,7 @@ func TestBalancerDropsATransferToAReplicaThatHasLeftTheISR(t *testing.T) {
 	o := newPartOwner(t, topicOf("a", topic(1), 2, 1))
 	voters := o.partition("a").Replicas
 	local := o.lead(o.addReplicas("a", new(partition.Options))[0], voters)
-	lb := leaderBalancer{cluster: o.cluster, index: o.index, actors: o.actors, timers: o.timers}
+	lb := leaderBalancer{cluster: o.cluster, index: o.index, actors: o.actors}
 	if o.do(lb.checkAll); !local.queued {
 		t.Fatal("the leadership is not queued for its preferred replica")
 	}
@@ -271,7 +268,7 @@ func TestReassignmentHasOneReportUnderWayAndOnlyAConfirmedOneIsSubmitted(t *test
 		p := o.partition("a")
 		local := o.lead(o.addReplicas("a", new(partition.Options))[0], p.Target())
 		rs := reassignments{
-			cluster: o.cluster, actors: o.actors, timers: o.timers, completing: map[wal.GroupID]removalReport{},
+			cluster: o.cluster, actors: o.actors, completing: map[wal.GroupID]removalReport{},
 		}
 		report := func(c *kit.Context) { rs.maybeComplete(c, p, local) }
 		o.do(report)
@@ -288,7 +285,7 @@ func TestReassignmentHasOneReportUnderWayAndOnlyAConfirmedOneIsSubmitted(t *test
 			if m, _ := request.(controller.CompleteReassignment); !slices.Equal(m.Target, p.Target()) {
 				t.Errorf("got %+v, want the completion with %v", request, p.Target())
 			}
-		} else if !o.timers.IsPending(complete{group: p.Group}) {
+		} else if o.clock.Waiting() == 0 {
 			t.Error("a report that was not confirmed is not repeated")
 		}
 		o.sent.ExpectNone(t)
@@ -301,7 +298,7 @@ func TestLeaderMayChangeMembersOnlyWithTheImageOfItsBarrier(t *testing.T) {
 	o.cluster.image, _ = o.cluster.image.Apply(reassign(topic(1), 1, 3))
 	local, version := o.lead(o.addReplicas("a", new(partition.Options))[0], before), o.cluster.image.Version()
 	rs := reassignments{
-		cluster: o.cluster, actors: o.actors, timers: o.timers, nextBarrier: map[wal.GroupID]uint64{},
+		cluster: o.cluster, actors: o.actors, nextBarrier: map[wal.GroupID]uint64{},
 	}
 	o.do(func(c *kit.Context) { rs.syncGroup(c, o.partition("a"), local) })
 	if got := only[metadata.Submit](o.sent.All()); len(got) != 1 || got[0].Token != barrierToken {

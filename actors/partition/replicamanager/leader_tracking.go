@@ -10,7 +10,6 @@ import (
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -40,14 +39,13 @@ type trackedPartition struct {
 // leaderTracker keeps the table of leaders up to date from the reports of the local replicas and from the
 // announcements of other nodes. waiters counts exactly the tracked partitions that are not ready.
 type leaderTracker struct {
-	cluster   *clusterView
-	index     *groupIndex
-	timers    *resync.Timers
-	moved     kit.Address // see Options.Moved
-	announcer announcer
-	waiters   leaderWaiters
+	cluster     *clusterView
+	index       *groupIndex
+	nextRefresh kit.Alarm   // sends refreshLeaders
+	moved       kit.Address // see Options.Moved
+	announcer   announcer
+	waiters     leaderWaiters
 
-	links        resync.Links
 	knownRoutes  map[int32]route
 	refreshAfter time.Duration // current backoff of the refreshLeaders timer
 }
@@ -159,7 +157,7 @@ func (lt *leaderTracker) learn(c *kit.Context, id wal.GroupID, next *partition.L
 	}
 	mine := next.Node == lt.cluster.self || next.Node == partition.NoLeader && before.Node == lt.cluster.self
 	if mine && lt.cluster.peers != nil && lt.announcer.add(id) {
-		lt.timers.After(c, delay, announce{})
+		c.After(delay, announce{})
 	}
 }
 
@@ -192,7 +190,6 @@ func (lt *leaderTracker) recount(c *kit.Context, tracked *trackedPartition, l *p
 // onUp sends a node the full list of partitions that are led here, since earlier announcements may not have
 // arrived, and asks for its list, since the node may have sent that before this manager existed.
 func (lt *leaderTracker) onUp(c *kit.Context, m link.Up) {
-	lt.links.Note(m.Node, true)
 	lt.cluster.noteLink(c.Now(), m.Node, true)
 	lt.cluster.linked[m.Node] = c.Now()
 	lt.announcer.exchangeFullSyncs(m.Node)
@@ -201,7 +198,6 @@ func (lt *leaderTracker) onUp(c *kit.Context, m link.Up) {
 }
 
 func (lt *leaderTracker) onDown(c *kit.Context, m link.Down) {
-	lt.links.Note(m.Node, false)
 	lt.cluster.noteLink(c.Now(), m.Node, false)
 	lt.announcer.syncIndirect()
 	lt.recountLed(c, m.Node)
@@ -234,9 +230,9 @@ func (lt *leaderTracker) followRoutes(c *kit.Context, view *health.View) {
 // backoff. Announcements are not acknowledged, so a lost one would otherwise go unnoticed until the
 // leadership changes again.
 func (lt *leaderTracker) scheduleRefresh(c *kit.Context) {
-	if lt.cluster.peers != nil && !lt.timers.IsPending(refreshLeaders{}) {
+	if lt.cluster.peers != nil && !lt.nextRefresh.IsSet() {
 		lt.refreshAfter = refreshBackoff.Next(lt.refreshAfter)
-		lt.timers.After(c, lt.refreshAfter, refreshLeaders{})
+		lt.nextRefresh.Set(c, lt.refreshAfter, refreshLeaders{})
 	}
 }
 

@@ -56,16 +56,6 @@ func (q *pendingTransfers) answer(token uint64, err error) {
 	}
 }
 
-// stop fails all pending transfers, except the one that made the manager panic, which kit has answered.
-func (q *pendingTransfers) stop(failed any) {
-	for _, pending := range q.open {
-		if !isSame(pending.request, failed) {
-			pending.answer(fmt.Errorf("transfer leadership of group %d: %w", pending.group, kit.ErrStopped))
-		}
-	}
-	q.open = nil
-}
-
 func (q *pendingTransfer) answer(err error) {
 	if call, is := q.request.(link.Incoming); is {
 		transferMethod.Answer(call, link.None{}, err)
@@ -96,7 +86,9 @@ func (a *Actor) transfer(c *kit.Context, pending pendingTransfer, to uint64) {
 	if replica := a.index.local(pending.group); replica == nil {
 		pending.answer(group.ErrNotLeader{})
 	} else if token, ok := a.transfers.add(pending); ok {
-		replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self(), Token: token})
+		replica.Core.Call(c.Self(), 0, func(replyTo kit.Address) kit.Request {
+			return group.Transfer{To: to, ReplyTo: replyTo, Token: token}
+		})
 	}
 }
 

@@ -1,6 +1,7 @@
 package replicamanager
 
 import (
+	"math/bits"
 	"path/filepath"
 	"slices"
 
@@ -8,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -240,7 +240,7 @@ func (lo *leftovers) onRemoved(c *kit.Context, l *mover.Leftover, err error) {
 	if err != nil {
 		c.Guard(func() { l.Failures++ })
 		lo.removalDue[l] = *lo.ticks + min(l.Failures, maxMovePause)
-		if l.Failures == 1 || resync.IsDue(l.Failures) {
+		if bits.OnesCount(uint(l.Failures)) == 1 {
 			c.Log().Warn().Err(err).Str("shard", l.Shard.Path()).Str("directory", l.Name).
 				Msg("cannot remove an old copy of a replica; trying again later")
 		}

@@ -460,48 +460,28 @@ func TestWhoWaitsIsAnsweredWhenTheManagerGoes(t *testing.T) {
 	mine, _ := w.partition(topic(1)).ReplicaOn(self)
 	id := w.partition(topic(1)).Group
 	w.lead(topic(1), mine, 5, false)
-	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.caller.Address, Token: 7})
-	w.manager.Tell(TransferLeadership{Group: id, To: 2, ReplyTo: w.caller.Address, Token: 8})
-	w.manager.Tell(link.Incoming{From: 2, Body: transferRequest{id, 2}.encode(), ReplyTo: peer.Address, Token: 9})
+	w.manager.Call(w.caller.Address, 0, func(to kit.Address) kit.Request {
+		return AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: to, Token: 7}
+	})
+	w.manager.Call(w.caller.Address, 0, func(to kit.Address) kit.Request {
+		return TransferLeadership{Group: id, To: 2, ReplyTo: to, Token: 8}
+	})
+	w.manager.Call(peer.Address, 0, func(to kit.Address) kit.Request {
+		return link.Incoming{From: 2, Body: transferRequest{id, 2}.encode(), ReplyTo: to, Token: 9}
+	})
 	w.caller.ExpectNone(t)
 	w.system.Stop(w.manager)
 	if got := kittest.Expect[LeadersReady](t, w.caller, time.Second); got.Token != 7 {
 		t.Errorf("got %+v", got)
 	}
 	if got := kittest.Expect[group.Transferred](t, w.caller, time.Second); got.Token != 8 ||
-		!errors.Is(got.Err, kit.ErrStopped) {
+		!errors.Is(got.Err, kit.ErrOutcomeUnknown) {
 		t.Errorf("got %+v, want that the manager has stopped", got)
 	}
 	if got := kittest.Expect[link.Answer](t, peer, time.Second); got.Token != 9 || got.Err == nil {
 		t.Errorf("got %+v, want that the manager has stopped", got)
 	}
 	w.caller.ExpectNone(t)
-}
-
-// The message at which an actor fails is refused already: it is not answered once more.
-func TestWhoseMessageFailedIsNotAnsweredTwice(t *testing.T) {
-	system, _ := kittest.NewInline(t)
-	probe := kittest.NewProbe(system, "caller")
-	first := AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: probe.Address, Token: 1}
-	second := AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: probe.Address, Token: 2}
-	var a leaderWaiters
-	a.topicAdded(topic(1), 1)
-	a.add(first)
-	a.add(second)
-	a.stop(second)
-	if got := kittest.Expect[LeadersReady](t, probe, time.Second); got.Token != 1 {
-		t.Errorf("got %+v", got)
-	}
-	probe.ExpectNone(t)
-	var q pendingTransfers
-	for token := range uint64(2) {
-		q.add(pendingTransfer{group: 5, request: TransferLeadership{Group: 5, ReplyTo: probe.Address, Token: token}})
-	}
-	q.stop(TransferLeadership{Group: 5, ReplyTo: probe.Address, Token: 1})
-	if got := kittest.Expect[group.Transferred](t, probe, time.Second); got.Token != 0 {
-		t.Errorf("got %+v", got)
-	}
-	probe.ExpectNone(t)
 }
 
 // The groups go on while their manager is rebuilt. What they tell reaches the actors that the new one has

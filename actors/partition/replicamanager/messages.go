@@ -111,9 +111,6 @@ type checkQuorumLoss struct{}
 // stateDeadline is the timer message that ends a stateQuery whose replicas have not all responded.
 type stateDeadline struct{ number uint64 }
 
-// resubscribe is the timer message that subscribes to a restarted metadata actor.
-type resubscribe struct{}
-
 // Moved tells Options.Moved that a partition is led by another node, in another epoch, or is ready now.
 type Moved struct {
 	Topic      string

@@ -1,7 +1,6 @@
 package replicamanager
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -11,21 +10,11 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // completeAfter is the delay before the completion of a reassignment is reported to the controller again.
 const completeAfter = time.Second
-
-// replyTimeout is well beyond the deadline of any request of the manager.
-const replyTimeout = 2 * time.Minute
-
-// replyOverdue is the timer message that fails the manager because a reply about a reassignment is lost.
-// Asking again would not be safe, since a late reply would count for the new request.
-type replyOverdue struct{ token uint64 }
-
-var errReplyLost = errors.New("a reply about a reassignment was lost")
 
 // reassignments passes the target members to the local replicas, and reports to the controller when a group
 // that this node leads has them. A group has at most one report under way.
@@ -34,7 +23,6 @@ type reassignments struct {
 	actors     *replicaActors
 	balancer   *leaderBalancer
 	witnesses  *witnesses
-	timers     *resync.Timers
 	completing map[wal.GroupID]removalReport
 	// These have the groups whose leaders wait for a read barrier, with their terms.
 	inBarrier   map[wal.GroupID]uint64 // terms that began before the running barrier; nil if none runs
@@ -117,8 +105,7 @@ func (rs *reassignments) maybeComplete(c *kit.Context, p image.Partition, local 
 		return
 	}
 	rs.completing[p.Group] = report
-	rs.awaitReply(c, confirmToken|uint64(p.Group))
-	local.replica.Core.Tell(group.Propose{
+	group.Call(local.replica.Core, 0, group.Propose{
 		Request: group.Confirm{Term: uint64(l.Epoch)}, Group: p.Group,
 		ReplyTo: c.Self(), Token: confirmToken | uint64(p.Group),
 	})
@@ -127,12 +114,11 @@ func (rs *reassignments) maybeComplete(c *kit.Context, p image.Partition, local 
 // onConfirmed tells the controller, unless the leadership or the members have changed meanwhile. The next
 // witness check reports the witnesses, in one request for each topic.
 func (rs *reassignments) onConfirmed(c *kit.Context, m group.Proposed) {
-	rs.timers.Cancel(replyOverdue{m.Token})
 	id := wal.GroupID(m.Token &^ confirmToken)
 	report := rs.completing[id]
 	_, local := rs.actors.assigned(id)
 	if m.Err != nil || local == nil {
-		rs.timers.After(c, completeAfter, complete{group: id})
+		c.After(completeAfter, complete{group: id})
 		return
 	}
 	if len(report.witnesses) > 0 {
@@ -143,7 +129,6 @@ func (rs *reassignments) onConfirmed(c *kit.Context, m group.Proposed) {
 		rs.onComplete(c, id)
 		return
 	}
-	rs.awaitReply(c, uint64(id))
 	rs.cluster.submit(c, *report.completion, 0, uint64(id))
 }
 
@@ -158,7 +143,7 @@ func (rs *reassignments) onCompleted(c *kit.Context, m metadata.Submitted) {
 		rs.onComplete(c, id)
 		return
 	}
-	rs.timers.After(c, completeAfter, complete{group: id})
+	c.After(completeAfter, complete{group: id})
 }
 
 // ended reports whether a group that this node leads has finished a reassignment that the image still
@@ -174,9 +159,4 @@ func (rs *reassignments) onComplete(c *kit.Context, id wal.GroupID) {
 	if p, local := rs.actors.assigned(id); local != nil {
 		rs.maybeComplete(c, p, local)
 	}
-}
-
-func (rs *reassignments) awaitReply(c *kit.Context, token uint64) {
-	rs.timers.Cancel(replyOverdue{token})
-	rs.timers.After(c, replyTimeout, replyOverdue{token})
 }

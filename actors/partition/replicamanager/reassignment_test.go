@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -91,17 +90,4 @@ func TestReplicasComeBackWhenTheirLeavingWasCalledOffLate(t *testing.T) {
 	if want, _ := last[group.Want](w, "a-0"); !slices.Equal(want.Voters, raftIDs(p.Replicas)) {
 		t.Errorf("got the voters %x, want %x", want.Voters, p.Replicas)
 	}
-}
-
-func TestALostConfirmationIsNoticedAlthoughACheckHasTheNumberOfItsGroup(t *testing.T) {
-	w, submit := moved(t)
-	w.change(w.complete(topic(1)))
-	submit.ReplyTo.Tell(metadata.Submitted{Token: submit.Token})
-	w.raft.losesReplies = true
-	w.change(reassign(topic(1), 1, 2), reassign(topic(1), 1, 3))
-	w.manager.Tell(metadata.Submitted{Token: recoveryToken | uint64(w.partition(topic(1)).Group)})
-	w.metadata.ExpectNone(t)
-	w.broker.All()
-	w.clock.Advance(replyTimeout)
-	kittest.Expect[kit.ChildFailed](t, w.broker, time.Second)
 }

@@ -1,25 +1,18 @@
 package replicamanager
 
 import (
-	"time"
-
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor"
-	"github.com/chronik-go/chronik/raftactor/resync"
 )
-
-// resubscribeAfter is long enough for the broker to restart the metadata actor. If the actor is still missing
-// then, the watch reports that at once and the manager tries again.
-const resubscribeAfter = 100 * time.Millisecond
 
 // onStarted subscribes to the image and to the links; everything else follows from that.
 func (a *Actor) onStarted(c *kit.Context) {
 	a.connect(c)
-	a.timers.Start(c, resync.Period)
+	c.Every(tickInterval, tick{})
 	a.requests.load(c)
-	a.subscribe(c)
+	c.Follow(a.options.Metadata, metadata.Subscribe{Who: c.Self()})
 	a.retention.suspension = a.options.Suspension
 	c.Every(a.options.RetentionInterval, sweep{})
 	if a.options.EraseAfter > 0 {
@@ -30,13 +23,6 @@ func (a *Actor) onStarted(c *kit.Context) {
 		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
 		c.Every(a.options.BalanceInterval, balance{})
 	}
-}
-
-// subscribe watches the metadata actor and then subscribes to the image. In the opposite order, a metadata
-// actor restarted between the two steps would be watched but would not have the subscription.
-func (a *Actor) subscribe(c *kit.Context) {
-	c.Watch(a.options.Metadata)
-	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
 
 // onImageChanged makes this node follow the image.

@@ -52,7 +52,6 @@ type hosted struct {
 	leadership *partition.Leadership // as of the last partition.Led
 	members    *group.MembersChanged
 	queued     bool              // the group is in leaderBalancer.queue
-	leavingFor int               // in scans; see resyncReplicas
 	validated  uint64            // the last term in which this replica, as the leader, has passed a read barrier
 	released   []image.ReplicaID // dismissed witnesses whose removal from the group a quorum has confirmed
 }

@@ -59,7 +59,7 @@ func (r *retention) retain(c *kit.Context, replica *partition.Replica, now, sile
 		Kind: events.RecordsExpired, Text: "retention has deleted records", Cause: limitsOf(replica.Config().Log),
 		Count: int64(start - view.Start()), Topics: []string{replica.Topic},
 	}
-	replica.Core.Tell(group.Propose{
+	group.Call(replica.Core, 0, group.Propose{
 		Request: partition.DeleteRecords{Offset: start}, ReplyTo: c.Self(), Token: uint64(replica.Group),
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/raftactor"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -27,7 +26,7 @@ type shardPlaces struct {
 	context *kit.Context // only for Guard
 	cluster *clusterView
 	index   *groupIndex
-	timers  *resync.Timers
+	retry   kit.Alarm // sends placeAgain
 	shards  *shard.Set
 	options map[*shard.Shard]*partition.Options
 }
@@ -63,8 +62,7 @@ func (sp *shardPlaces) save(c *kit.Context) bool {
 	var err error
 	if c.Guard(func() { err = sp.shards.Save() }); err != nil {
 		c.Log().Warn().Err(err).Msg("cannot record on which disks the replicas are; new replicas wait for that")
-		sp.timers.Cancel(placeAgain{})
-		sp.timers.After(c, placeAgainAfter, placeAgain{})
+		sp.retry.Set(c, placeAgainAfter, placeAgain{})
 	}
 	return err == nil
 }
@@ -102,7 +100,9 @@ func (sp *shardPlaces) placeOf(p image.Partition) (s *shard.Shard) {
 // writeTombstone has the WAL of a shard forget a group that does not run there.
 func writeTombstone(s *shard.Shard, group wal.GroupID, replyTo kit.Address) {
 	s.Janitor.Tell(janitor.Unregister{Group: group})
-	s.WAL.Tell(walactor.Append{Update: wal.Update{Group: group, Remove: true}, ReplyTo: replyTo})
+	s.WAL.Call(replyTo, 0, func(to kit.Address) kit.Request {
+		return walactor.Append{Update: wal.Update{Group: group, Remove: true}, ReplyTo: to}
+	})
 }
 
 func (sp *shardPlaces) countOn(s *shard.Shard) (count int) {

@@ -56,7 +56,7 @@ func newTwoDisks(o *partOwner) *twoDisks {
 	d.other = open(site, layout.Parent(site))
 	shards, err := shard.NewSet(layout, d.home, []*shard.Shard{d.other})
 	succeeds(o.t, err)
-	d.places = &shardPlaces{o.index.context, o.cluster, o.index, o.timers, shards, options}
+	d.places = &shardPlaces{context: o.index.context, cluster: o.cluster, index: o.index, shards: shards, options: options}
 	return d
 }
 

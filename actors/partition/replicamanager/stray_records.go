@@ -7,7 +7,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -20,7 +19,6 @@ type unknownGroups struct {
 	cluster *clusterView
 	index   *groupIndex
 	places  *shardPlaces
-	timers  *resync.Timers
 
 	queue []wal.GroupID
 	copy  *partitionlog.StrayCopy // of the first group, once it is loaded
@@ -77,10 +75,10 @@ func (u *unknownGroups) onCopyStray(c *kit.Context) {
 	c.Guard(func() { err = u.copy.Step() })
 	switch {
 	case err == nil:
-		u.timers.Tell(c, copyStray{})
+		c.Self().Tell(copyStray{})
 	case errors.Is(err, partitionlog.ErrNotSetAside) && u.waits < maxStrayWaits:
 		u.waits++
-		u.timers.After(c, strayWait, copyStray{})
+		c.After(strayWait, copyStray{})
 	default:
 		u.finish(c, err)
 	}

@@ -86,7 +86,6 @@ func (rs *reassignments) maybeStartBarrier(c *kit.Context) {
 }
 
 func (rs *reassignments) sendBarrier(c *kit.Context) {
-	rs.awaitReply(c, barrierToken)
 	rs.cluster.submit(c, controller.ReadBarrier(), barrierTimeout, barrierToken)
 }
 
@@ -95,7 +94,7 @@ func (rs *reassignments) sendBarrier(c *kit.Context) {
 func (rs *reassignments) onReadBarrier(c *kit.Context, m metadata.Submitted) {
 	if m.Err != nil || rs.cluster.image.Version() < m.Version {
 		c.Log().Debug().Err(m.Err).Msg("cannot confirm that the replica assignments are current; retrying")
-		rs.timers.After(c, barrierRetryAfter, retryBarrier{})
+		c.After(barrierRetryAfter, retryBarrier{})
 		return
 	}
 	for id, term := range kit.InOrder(rs.inBarrier) {

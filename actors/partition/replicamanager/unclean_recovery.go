@@ -10,7 +10,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -64,11 +63,11 @@ type stateQuery struct {
 // recovery sends the requests of the quorum-loss checks, and answers those of other nodes. quorumCheck makes
 // the decisions. The numbers of checks, queries and calls are never reused, so a late reply finds nothing.
 type recovery struct {
-	cluster *clusterView
-	index   *groupIndex
-	places  *shardPlaces
-	planner *shardPlanner
-	timers  *resync.Timers
+	cluster   *clusterView
+	index     *groupIndex
+	places    *shardPlaces
+	planner   *shardPlanner
+	nextCheck kit.Alarm // sends checkQuorumLoss
 
 	last         uint64
 	checks       map[uint64]*quorumCheck
@@ -96,8 +95,8 @@ func (r *recovery) onCheckRequest(c *kit.Context, request kit.Request, broker in
 
 // scheduleCheck starts the checkQuorumLoss timer, unless it is running.
 func (r *recovery) scheduleCheck(c *kit.Context) {
-	if r.cluster.peers != nil && !r.timers.IsPending(checkQuorumLoss{}) {
-		r.timers.After(c, quorumCheckDelay, checkQuorumLoss{})
+	if r.cluster.peers != nil && !r.nextCheck.IsSet() {
+		r.nextCheck.Set(c, quorumCheckDelay, checkQuorumLoss{})
 	}
 }
 
@@ -174,7 +173,7 @@ func (r *recovery) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuer
 			core.Tell(group.DescribeReplica{ReplyTo: c.Self(), Token: number})
 		}
 	}
-	r.timers.After(c, stateTimeout, stateDeadline{number})
+	c.After(stateTimeout, stateDeadline{number})
 	if g.pending == 0 {
 		r.finishQuery(c, number)
 	}
@@ -307,20 +306,5 @@ func (r *recovery) finishCheck(check *quorumCheck) {
 		m.ReplyTo.Tell(DiskGivenUp{
 			Needed: check.needed, Waiting: check.answer.Waiting, NoRoom: check.noRoom, Err: check.answer.Err,
 		})
-	}
-}
-
-// stop fails all requests that wait for a check or a state query, except the one that made the
-// manager panic, which kit has answered.
-func (r *recovery) stop(failed any) {
-	for _, check := range r.checks {
-		if check.request != nil && !isSame(check.request, failed) {
-			check.request.Refuse(kit.ErrStopped)
-		}
-	}
-	for _, g := range r.queries {
-		if g.peer != nil && !isSame(*g.peer, failed) {
-			g.peer.Refuse(kit.ErrStopped)
-		}
 	}
 }

@@ -210,12 +210,16 @@ func TestWhoAsksWhatBecomesOfPartitionsIsAnsweredWhenTheManagerGoes(t *testing.T
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2))
 	peer := kittest.NewProbe(w.system, "peer")
-	w.manager.Tell(ForceRemove{Broker: 2, Silence: time.Second, ReplyTo: w.caller.Address, Token: 7})
-	w.manager.Tell(link.Incoming{
-		From: 2, Body: encodeStateRequest([]wal.GroupID{w.partition(topic(1)).Group}), ReplyTo: peer.Address, Token: 4,
+	w.manager.Call(w.caller.Address, 0, func(to kit.Address) kit.Request {
+		return ForceRemove{Broker: 2, Silence: time.Second, ReplyTo: to, Token: 7}
+	})
+	w.manager.Call(peer.Address, 0, func(to kit.Address) kit.Request {
+		return link.Incoming{
+			From: 2, Body: encodeStateRequest([]wal.GroupID{w.partition(topic(1)).Group}), ReplyTo: to, Token: 4,
+		}
 	})
 	w.system.Stop(w.manager)
-	if got := kittest.Expect[ForceRemoved](t, w.caller, time.Second); got.Token != 7 || !errors.Is(got.Err, kit.ErrStopped) {
+	if got := kittest.Expect[ForceRemoved](t, w.caller, time.Second); got.Token != 7 || !errors.Is(got.Err, kit.ErrOutcomeUnknown) {
 		t.Errorf("got %+v", got)
 	}
 	if got := kittest.Expect[link.Answer](t, peer, time.Second); got.Token != 4 || got.Err == nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -40,18 +39,15 @@ const (
 // checkWitnesses is the timer message that checks for released and failed witnesses.
 type checkWitnesses struct{}
 
-// stopOverdue is the timer message that lets the next check stop a witness again.
-type stopOverdue struct{ group wal.GroupID }
-
 // witnesses starts and stops the local witnesses, as the table above says. They are listed in
 // partition.Table, because they keep running when the manager restarts, though not when the Raft host does.
 type witnesses struct {
-	cluster *clusterView
-	index   *groupIndex
-	places  *shardPlaces
-	planner *shardPlanner
-	actors  *replicaActors
-	timers  *resync.Timers
+	cluster   *clusterView
+	index     *groupIndex
+	places    *shardPlaces
+	planner   *shardPlanner
+	actors    *replicaActors
+	nextCheck kit.Alarm // sends checkWitnesses
 
 	begun      map[wal.GroupID]bool            // witnesses that the Raft host was asked to start
 	stopping   map[wal.GroupID]stoppingWitness // witnesses that it was asked to stop
@@ -128,7 +124,6 @@ func (w *witnesses) stop(c *kit.Context, topic image.TopicID, witness *partition
 		return
 	}
 	w.stopping[witness.Group] = stoppingWitness{topic, witness.Partition, forget}
-	w.timers.After(c, replyTimeout, stopOverdue{witness.Group})
 	storage := partition.StorageOf(w.places.shardOf(witness.Group))
 	w.index.raft.Tell(raftactor.Stop{Group: witness.Group, Storage: storage, Remove: forget, ReplyTo: byName(c)})
 }
@@ -137,7 +132,6 @@ func (w *witnesses) stop(c *kit.Context, topic image.TopicID, witness *partition
 func (w *witnesses) onStopped(c *kit.Context, m raftactor.Stopped, ended stoppingWitness) bool {
 	topic := ended.topic
 	delete(w.stopping, m.Group)
-	w.timers.Cancel(stopOverdue{m.Group})
 	if m.Err != nil && !errors.Is(m.Err, raftactor.ErrDiskFailed) {
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot remove witness yet; retrying")
 		return false
@@ -209,8 +203,8 @@ func (w *witnesses) onOffline(c *kit.Context, m raftactor.Offline) {
 
 // scheduleCheck starts the checkWitnesses timer, unless it is running.
 func (w *witnesses) scheduleCheck(c *kit.Context) {
-	if w.cluster.peers != nil && !w.timers.IsPending(checkWitnesses{}) {
-		w.timers.After(c, witnessCheckDelay, checkWitnesses{})
+	if w.cluster.peers != nil && !w.nextCheck.IsSet() {
+		w.nextCheck.Set(c, witnessCheckDelay, checkWitnesses{})
 	}
 }
 

@@ -99,32 +99,21 @@ func Spec(o Options) kit.Spec {
 
 // Receive implements kit.Actor.
 func (a *actor) Receive(c *kit.Context) {
-	switch c.Message().(type) {
+	switch m := c.Message().(type) {
 	case kit.Started:
 		c.Every(tickInterval, tick{})
 	case tick:
-		a.takeResults(c)
 		a.onTick(c)
-	case ownershipChecked, ended, checked, topicsCleaned:
-		a.takeResults(c)
+	case ownershipChecked:
+		a.onOwnershipChecked(c, m)
+	case ended:
+		a.onEnded(c, m)
+	case checked:
+		a.onChecked(c, m)
+	case topicsCleaned:
+		a.onTopicsCleaned(c, m)
 	case kit.Stopped:
 		a.tasks.End()
-	}
-}
-
-// takeResults handles the results of the tasks that have ended.
-func (a *actor) takeResults(c *kit.Context) {
-	for result := a.tasks.TakeResult(); result != nil; result = a.tasks.TakeResult() {
-		switch m := result.(type) {
-		case ownershipChecked:
-			a.onOwnershipChecked(c, m)
-		case ended:
-			a.onEnded(c, m)
-		case checked:
-			a.onChecked(c, m)
-		case topicsCleaned:
-			a.onTopicsCleaned(c, m)
-		}
 	}
 }
 

@@ -45,7 +45,7 @@ func (a *actor) maybeCleanTopics(c *kit.Context) {
 	}
 	k.busy = true
 	s := &topicCleanup{options: &a.options, metrics: a.metrics, before: k.absent}
-	a.tasks.GoAndKeep(c, s.run, func(err error) any { return topicsCleaned{s.absent, err} })
+	a.tasks.Go(c, s.run, func(err error) any { return topicsCleaned{s.absent, err} })
 }
 
 func (a *actor) onTopicsCleaned(c *kit.Context, m topicsCleaned) {

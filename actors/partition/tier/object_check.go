@@ -134,7 +134,7 @@ func (a *actor) startChecks(c *kit.Context) {
 		}
 		o.running++
 		prefix, replica := a.options.Prefix, check.replica
-		a.tasks.GoAndKeep(c, func(ctx context.Context) error {
+		a.tasks.Go(c, func(ctx context.Context) error {
 			seen, err := findSegments(ctx, prefix, replica.Origin(), segments)
 			if evicts && len(seen) > 0 && replica.Log().ConfirmRemote(seen) != nil {
 				return errMoved // The log is closed or has failed, which its replica deals with.

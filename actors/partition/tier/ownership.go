@@ -40,7 +40,7 @@ func (a *actor) ensureOwnership(c *kit.Context) bool {
 	a.checkingOwner = true
 	var ownership archive.Ownership
 	prefix, acquires := a.options.Prefix, a.options.IsController()
-	a.tasks.GoAndKeep(c, func(ctx context.Context) (err error) {
+	a.tasks.Go(c, func(ctx context.Context) (err error) {
 		if acquires {
 			ownership, err = prefix.Acquire(ctx)
 		} else if ownership, err = prefix.Confirm(ctx); errors.Is(err, archive.ErrEmpty) {

@@ -61,7 +61,7 @@ func (a *actor) schedule(c *kit.Context, d *uploadState) {
 	view := d.replica.View()
 	if change := a.changeOf(c, d, view); change != nil {
 		request := partition.ChangeRemote{Change: *change, Epoch: d.epoch}
-		d.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Group: d.replica.Group})
+		group.Call(d.replica.Core, 0, group.Propose{Request: request, ReplyTo: c.Self(), Group: d.replica.Group})
 	}
 	d.observe(c.Now(), view)
 	if d.busy || d.queued {
@@ -179,7 +179,7 @@ func (a *actor) startTask(c *kit.Context, d *uploadState) {
 	}
 	d.busy = true
 	a.running++
-	a.tasks.GoAndKeep(c, work, func(err error) any {
+	a.tasks.Go(c, work, func(err error) any {
 		result.err = err
 		return result
 	})

@@ -13,8 +13,6 @@ type Actor struct {
 	conn      kit.Address
 	slot      uint64
 	questions Questions
-	timer     kit.Timer
-	checks    request.Checks
 	done      bool
 }
 
@@ -35,14 +33,9 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case expired, request.Abandon:
 		a.finish(c)
-	case request.Check:
-		a.onCheck(c)
-	case request.Barrier:
-		a.questions.replies.MustBeComplete(c, m)
-	case request.Inquiry:
-	// The actor has its request for as long as it lives.
-	case kit.Stopping, kit.Stopped, kit.Terminated, kit.ChildFailed:
-		// The actor has no children and nothing to release, and a closing connection needs no response.
+	case kit.Stopping:
+		a.questions.cancel() // A closing connection needs no response.
+	case kit.Stopped, kit.Terminated, kit.ChildFailed:
 	default:
 		a.onReply(c, m)
 	}
@@ -59,24 +52,12 @@ func (a *Actor) onStarted(c *kit.Context) {
 		a.finish(c)
 		return
 	}
-	a.timer = c.After(deadline, expired{})
-	c.Every(request.CheckInterval, request.Check{}) // The parent of another broker's request sends no Inquiry.
-}
-
-func (a *Actor) onCheck(c *kit.Context) {
-	if a.checks.Overdue(a.task.Deadline()) {
-		a.finish(c)
-		return
-	}
-	a.questions.replies.Check(c)
+	c.After(deadline, expired{})
 }
 
 func (a *Actor) onReply(c *kit.Context, reply any) {
 	if a.done {
 		return
-	}
-	if _, isTimer := reply.(Elapsed); !isTimer {
-		a.questions.replies.Received()
 	}
 	a.questions.open--
 	a.task.Answer(&a.questions, reply)
@@ -95,9 +76,6 @@ func (a *Actor) finish(c *kit.Context) {
 		return
 	}
 	a.done = true
-	if a.timer != nil {
-		a.timer.Stop()
-	}
 	a.conn.Tell(request.Done{Slot: a.slot, Body: a.task.Response()})
 	c.Stop(c.Self())
 }

@@ -39,7 +39,7 @@ func (s *task) Start(q *call.Questions) {
 }
 
 func (s *task) question(q *call.Questions) {
-	s.tokens = append(s.tokens, q.Ask(s.to, func(replyTo kit.Address, token uint64) any {
+	s.tokens = append(s.tokens, q.Ask(s.to, func(replyTo kit.Address, token uint64) kit.Request {
 		return question{replyTo, token}
 	}))
 }
@@ -167,3 +167,5 @@ func TestSecondAnswerCountsForNobodyElse(t *testing.T) {
 	kittest.Expect[question](t, s.other, kittest.Deadline).replyTo.Tell("two")
 	s.answered(t, 2)
 }
+
+func (q question) Refuse(err error) { q.replyTo.Tell(err) }

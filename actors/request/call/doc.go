@@ -5,12 +5,11 @@
 //	parent    conn-<n>
 //	children  none
 //	owns      one request: its task, the number of pending replies, its deadline
-//	on panic  stopped, as after a hang or a lost reply; the connection closes
+//	on panic  stopped, as after a hang; the connection closes
 //	loses     nothing that other actors need
 //	mailbox   one by one
 //	blocks    on disk, if the task documents that
-//	receives  the replies to the queries of its task, expired, request.Check, request.Barrier,
-//	          request.Inquiry, request.Abandon, Elapsed
+//	receives  the replies to the queries of its task, expired, request.Abandon, Elapsed
 //	sends     the queries of its task; request.Done to the connection, exactly once
 //
 // The logic of the request is in its Task, a plain value that sends the queries and builds the response from

@@ -1,13 +1,11 @@
 package call
 
 import (
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/request"
 )
 
 // Task is the logic of one request. The actor calls its methods one at a time.
@@ -31,45 +29,42 @@ type Ordered interface {
 	Task
 	// Send sends the first queries, with tokens starting at 1, and is called once. Start counts those queries
 	// with Questions.Sent and may run concurrently, so neither method may write what the other reads. Each
-	// query gets its own reply address from Once.
+	// query is a kit.Call.
 	Send(replyTo kit.Address)
-}
-
-// Once returns an address that forwards only the first reply to replyTo. If an actor replies and then panics,
-// kit fails the same request again, and that second reply would be counted for another query.
-func Once(replyTo kit.Address) kit.Address {
-	var answered atomic.Bool
-	return kit.AddressFor(replyTo.ID(), func(reply any) {
-		if !answered.Swap(true) {
-			replyTo.Tell(reply)
-		}
-	})
 }
 
 // Questions sends the queries of a task to other actors. Each query gets exactly one reply, so a counter is
 // enough to track the pending ones.
 type Questions struct {
-	self    kit.Address
-	last    uint64
-	open    int
-	replies *request.Replies
-	delay   time.Duration // of a call of After, until the actor starts the timer
+	self  kit.Address
+	last  uint64
+	open  int
+	calls []*kit.Call
+	delay time.Duration // of a call of After, until the actor starts the timer
 }
 
 // Ask sends the message that build returns to the actor to. build gets the reply address and the token that
 // the reply must carry. Ask returns the token, by which the task recognizes the reply. Tokens start at 1.
-func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token uint64) any) uint64 {
+func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token uint64) kit.Request) uint64 {
 	q.last++
 	q.open++
-	to.Tell(build(q.replyAddress(), q.last))
-	return q.last
+	token := q.last
+	q.calls = append(q.calls, to.Call(q.self, 0, func(replyTo kit.Address) kit.Request { return build(replyTo, token) }))
+	return token
+}
+
+// cancel releases the actors that have not replied from their calls.
+func (q *Questions) cancel() {
+	for _, call := range q.calls {
+		call.Cancel()
+	}
 }
 
 // Expect registers a pending reply that comes from elsewhere, such as a callback, and returns the address to
-// send it to.
+// send it to, once.
 func (q *Questions) Expect() kit.Address {
 	q.open++
-	return q.replyAddress()
+	return q.self
 }
 
 // Elapsed is the reply to After.
@@ -81,17 +76,8 @@ func (q *Questions) After(delay time.Duration) {
 	q.delay = delay
 }
 
-func (q *Questions) replyAddress() kit.Address {
-	if q.replies == nil {
-		q.replies = new(request.Replies)
-	}
-	return Once(q.replies.Address(q.self))
-}
-
-// Sent registers n queries that Ordered.Send sends. They have the first n tokens, and replies counts their
-// replies.
-func (q *Questions) Sent(n int, replies *request.Replies) {
-	q.replies = replies
+// Sent registers n queries that Ordered.Send sends. They have the first n tokens.
+func (q *Questions) Sent(n int) {
 	q.last += uint64(n)
 	q.open += n
 }

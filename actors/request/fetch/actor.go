@@ -91,8 +91,6 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onSlotGranted()
 	case Reauthenticated:
 		a.client, a.login = m.Client, new(int)
-	case request.Inquiry:
-		a.onInquiry(c, m)
 	case Hurry:
 		a.hurry()
 	case Finish:
@@ -227,7 +225,7 @@ func (a *Actor) armItem(c *kit.Context, w *pendingFetch, index int) {
 	what, offset := watched{one.replica, w.limits.committed}, one.visibleEnd(w.limits)
 	token, send := a.watches.arm(what, offset, subscriber{fetch: w.number, item: index}, a.waiting[0].number)
 	if send {
-		one.replica.Waiters.Tell(partition.Wait{
+		one.replica.Await(partition.Wait{
 			Offset: offset, Stable: what.stable, Known: one.known, ReplyTo: c.Self(), Token: token,
 		})
 	}
@@ -252,7 +250,7 @@ func (a *Actor) onExpired(c *kit.Context, m expired) {
 	}
 	w.maxWait, w.reread = 0, true
 	if !w.extended && w.awaitsRemote() {
-		w.extended, w.checks, w.timer = true, 0, c.After(remoteFetchTimeout, m)
+		w.extended, w.timer = true, c.After(remoteFetchTimeout, m)
 		return
 	}
 	w.waitOver = true
@@ -402,4 +400,10 @@ func (a *Actor) onStopping(c *kit.Context) {
 		r.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: token})
 	})
 	a.sessions.leave()
+}
+
+// onReplaced runs beside the hung turn. The partitions drop the actor's waiters when they wake them.
+func (a *Actor) onReplaced() {
+	a.holdings.Close()
+	a.sessions.shared.leaveAll(&a.sessions)
 }

@@ -10,7 +10,7 @@
 //	mailbox   batched, so that many wake-ups cause only one read
 //	blocks    on disk, to read and verify records; after maxReadTime a fetch answers with what it has
 //	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, slotGranted, expired,
-//	          partitionsChanged, request.Inquiry
+//	          partitionsChanged
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
 // Fetches run outside the connection's actor, so that Produce requests do not wait for a slow disk. One actor

@@ -37,12 +37,12 @@ type pendingFetch struct {
 	woken      []int  // indexes of the items to check again
 	urgent     bool   // a result must be sent immediately
 	timer      kit.Timer
-	checks     request.Checks    // since the timer was started
-	memory     *holdings.Holding // the reservation of request
-	reread     bool              // all items must be read again
-	extended   bool              // the wait was extended for a remote fetch
-	waitOver   bool              // the fetch may wait no longer, even for a remote fetch
-	hurried    bool              // the client has sent another request
+
+	memory   *holdings.Holding // the reservation of request
+	reread   bool              // all items must be read again
+	extended bool              // the wait was extended for a remote fetch
+	waitOver bool              // the fetch may wait no longer, even for a remote fetch
+	hurried  bool              // the client has sent another request
 
 	isQueued    bool // it waits for a slot, and has not been read; see catch_up.go
 	hardlyWaits bool // the client's MaxWait is below shortWait

@@ -10,8 +10,7 @@ import (
 // that would be a thousand messages to register and a thousand to take back, twice a second. This way a
 // fetch registers only where the offset has moved since the last one.
 //
-// A watch is armed from the moment its Wait is sent until its Woken arrives. If either is lost, the fetch
-// finds the records at its deadline or its next Inquiry, and the next one waits at another offset.
+// A watch is armed from the moment its Wait is sent until its Woken arrives.
 type watches struct {
 	generation uint32
 	all        []watch // by number

@@ -20,12 +20,8 @@ import (
 type Actor struct {
 	slot        uint64
 	gather      *Gather
-	timeout     time.Duration
-	timer       kit.Timer // nil if the actor failed before it started
-	verifyStart time.Time // when the coordinator was first asked
-	retryTimer  kit.Timer // nil unless the next attempt waits
-	checks      request.Checks
-	verified    bool          // Verified has been sent.
+	timer       kit.Timer     // runs only if the request waits for more than its proposals, which have deadlines
+	verifyStart time.Time     // when the coordinator was first asked
 	backoff     time.Duration // the latest pause between attempts
 
 	validating *kit.BackgroundTasks    // nil unless schemas are validated in the background
@@ -38,8 +34,9 @@ type confirmed group.Proposed
 // Spec returns how to spawn the actor of a request whose appends are about to be proposed with its address
 // as ReplyTo. The gather belongs to the actor from then on.
 func Spec(slot uint64, gather *Gather, timeout time.Duration, log *zerolog.Logger) kit.Spec {
+	gather.timeout, gather.began = timeout, gather.hints.env.Now()
 	return kit.Spec{
-		New:   func() kit.Actor { return &Actor{slot: slot, gather: gather, timeout: timeout} },
+		New:   func() kit.Actor { return &Actor{slot: slot, gather: gather} },
 		Log:   log,
 		Hang:  kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
 		Brief: true,
@@ -63,21 +60,21 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.answer(c, group.Proposed(m))
 	case expired, request.Abandon:
 		a.onExpired(c)
-	case request.Inquiry:
-		a.onInquiry(c)
-	case request.Barrier:
-		a.onBarrier(c, m)
-	case kit.Stopping:
-		a.onStopping()
 	case kit.Stopped:
 		a.onStopped()
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	a.timer = c.After(a.timeout, expired{})
 	if a.gather.Unverified() {
+		a.startTimer(c)
 		a.verifyNext(c)
+	}
+}
+
+func (a *Actor) startTimer(c *kit.Context) {
+	if a.timer == nil {
+		a.timer = c.After(a.gather.timeLeft(), expired{})
 	}
 }
 
@@ -91,7 +88,6 @@ func (a *Actor) verifyNext(c *kit.Context) {
 		a.verifyStart = c.Now()
 		a.ask(c)
 	default:
-		a.verified = true
 		c.Parent().Tell(Verified{Slot: a.slot, Refused: a.gather.withdrawn()})
 		a.maybeFinish(c)
 	}
@@ -99,7 +95,6 @@ func (a *Actor) verifyNext(c *kit.Context) {
 
 // ask asks the coordinator of the transaction whether the partitions take part in it.
 func (a *Actor) ask(c *kit.Context) {
-	a.retryTimer = nil
 	t := a.gather.transaction
 	node := t.coordinator()
 	if node == partition.NoLeader {
@@ -107,19 +102,18 @@ func (a *Actor) ask(c *kit.Context) {
 		a.decide(c, t.all(protocol.CoordinatorNotAvailable))
 		return
 	}
-	t.env.Brokers.Tell(interbroker.Ask{
-		Node: node, Request: t.verifyRequest(a.gather.expected), ReplyTo: a.gather.replies.Address(c.Self()),
-		Timeout: min(a.timeout, interbroker.AttemptTimeout),
+	interbroker.Call(t.env.Brokers, interbroker.Ask{
+		Node: node, Request: t.verifyRequest(a.gather.expected), ReplyTo: c.Self(),
+		Timeout: min(a.gather.timeout, interbroker.AttemptTimeout),
 	})
 }
 
 func (a *Actor) onAnswered(c *kit.Context, m interbroker.Answered) {
-	a.gather.replies.Received()
 	t := a.gather.transaction
 	codes := t.codes(a.gather.expected, m)
 	if t.shouldRetry(codes) && c.Now().Sub(a.verifyStart) < verifyRetryTimeout {
 		a.backoff = verifyBackoff.Next(a.backoff)
-		a.retryTimer = c.After(a.backoff, again{})
+		c.After(a.backoff, again{})
 		return
 	}
 	a.decide(c, codes)
@@ -132,7 +126,6 @@ func (a *Actor) decide(c *kit.Context, codes []protocol.Code) {
 }
 
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
-	a.gather.replies.Received()
 	if suspected, is := m.Result.(partition.SuspectedDuplicate); is && m.Err == nil {
 		a.confirm(c, suspected, m.Token)
 		return
@@ -144,6 +137,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 // results of all other partitions, and HangPolicy.Disk would spare every write actor that really hangs. To
 // wait for the task in Stopped would count as a hang too; it only reads, so it may outlive the actor.
 func (a *Actor) confirm(c *kit.Context, suspected partition.SuspectedDuplicate, token uint64) {
+	a.startTimer(c)
 	replica, result := a.gather.expected[token].replica, confirmed{Token: token}
 	new(kit.BackgroundTasks).Go(c, func(context.Context) (err error) {
 		result.Result, err = suspected.Confirm(replica)
@@ -156,8 +150,7 @@ func (a *Actor) confirm(c *kit.Context, suspected partition.SuspectedDuplicate, 
 
 func (a *Actor) answer(c *kit.Context, m group.Proposed) {
 	if next := a.gather.Answer(m); next != nil {
-		replyTo := a.gather.replies.Address(c.Self())
-		next.Core.Tell(group.Propose{Request: next.Request, ReplyTo: replyTo, Token: m.Token})
+		group.Call(next.Core, a.gather.timeLeft(), group.Propose{Request: next.Request, ReplyTo: c.Self(), Token: m.Token})
 		return
 	}
 	a.maybeFinish(c)
@@ -166,28 +159,6 @@ func (a *Actor) answer(c *kit.Context, m group.Proposed) {
 func (a *Actor) onExpired(c *kit.Context) {
 	a.gather.Expire()
 	a.maybeFinish(c)
-}
-
-// onInquiry makes up for any message that the request may have lost.
-func (a *Actor) onInquiry(c *kit.Context) {
-	a.gather.replies.Check(c)
-	switch {
-	case a.checks.Overdue(a.timeout):
-		a.onExpired(c)
-	case a.verified:
-		a.verifyNext(c)
-	case a.retryTimer != nil:
-		a.retryTimer.Stop()
-		a.ask(c)
-	default:
-		a.onValidated(c)
-	}
-}
-
-func (a *Actor) onBarrier(c *kit.Context, m request.Barrier) {
-	if a.gather.replies.Lost(m) {
-		a.onExpired(c)
-	}
 }
 
 // maybeFinish sends the response and stops the actor once every partition has a result. Later messages find
@@ -200,14 +171,6 @@ func (a *Actor) maybeFinish(c *kit.Context) {
 	c.Stop(c.Self())
 }
 
-func (a *Actor) onStopping() {
-	for _, timer := range []kit.Timer{a.timer, a.retryTimer} {
-		if timer != nil {
-			timer.Stop()
-		}
-	}
-}
-
 func (a *Actor) onStopped() {
 	if a.validating != nil {
 		a.validating.End()
@@ -217,7 +180,7 @@ func (a *Actor) onStopped() {
 // Propose sends the appends of a request, except for those with one of the refused tokens, which are in the
 // order of the proposals. The replies go to the write actor, which may already be running.
 func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint64) {
-	replyTo := g.replies.Address(actor)
+	timeout := g.timeLeft()
 	var together *countdown.Countdown
 	if count := len(proposals) - len(refused); count > 1 {
 		together = countdown.New(count)
@@ -232,9 +195,11 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 			refused = refused[1:]
 			continue
 		}
-		proposal.Replica.Core.Tell(group.Propose{
-			Request: proposal.request(), ReplyTo: replyTo, Token: proposal.Token, Together: together,
-			PinsMuch: bytes > group.MaxPinnedBytes,
+		g.expected[proposal.Token].call.Send(proposal.Replica.Core, actor, timeout, func(to kit.Address) kit.Request {
+			return group.Propose{
+				Request: proposal.request(), ReplyTo: to, Token: proposal.Token, Together: together,
+				PinsMuch: bytes > group.MaxPinnedBytes,
+			}
 		})
 	}
 }

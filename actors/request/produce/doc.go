@@ -9,7 +9,7 @@
 //	mailbox   one by one
 //	blocks    when it is stopped during schema validation, until the current record is decoded
 //	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, confirmed, again,
-//	          expired, request.Inquiry, request.Barrier, request.Abandon
+//	          expired, request.Abandon
 //	sends     interbroker.Ask; metadata.Submit; group.Propose with group.AwaitMinISR; Verified and Done to
 //	          its parent
 //

@@ -31,6 +31,7 @@ type partitionError struct {
 //	too much is uncommitted           NOT_ENOUGH_REPLICAS               nothing was appended; send again
 //	committed, on too few brokers     NOT_ENOUGH_REPLICAS_AFTER_APPEND  send again, once there may be more
 //	replica stopped or restarting     NOT_LEADER_OR_FOLLOWER            the same as a leader that goes away
+//	replica failed with the append    REQUEST_TIMED_OUT                 it may be written; send again
 //
 // A leader that went away with an append under way leaves the producer in doubt. Kafka answers the same
 // way; an idempotent producer sends again and cannot write twice.
@@ -41,6 +42,8 @@ func partitionErrorOf(err error) partitionError {
 	switch {
 	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrStopped):
 		return partitionError{code: protocol.NotLeaderOrFollower}
+	case errors.Is(err, kit.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded):
+		return partitionError{code: protocol.RequestTimedOut, message: protocol.MessageOf(errTimedOut)}
 	case errors.Is(err, group.ErrNotEnoughReplicas):
 		return partitionError{code: protocol.NotEnoughReplicasAfterAppend}
 	case errors.Is(err, group.ErrBusy):

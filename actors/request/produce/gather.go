@@ -26,7 +26,8 @@ type Gather struct {
 	transaction *transaction // nil if there are no transactional batches
 	unvalidated []unvalidated
 	hints       hints
-	replies     request.Replies
+	began       time.Time     // when the write actor was spawned
+	timeout     time.Duration // from then on
 }
 
 // pendingAppend tracks one proposed append and points to its entry in the response.
@@ -36,6 +37,7 @@ type pendingAppend struct {
 	minISR    int // replicas to wait for after the commit; 0: the quorum is enough
 	committed bool
 	answered  bool
+	call      kit.Call // of the proposal
 }
 
 // partitionRef identifies the partition of a result: its Raft group, and its replica on this node if there is
@@ -82,6 +84,11 @@ const firstHints = 10
 
 // Open returns how many partitions have no result yet.
 func (g *Gather) Open() int { return g.open }
+
+// timeLeft returns the timeout for a wait that begins now. It is positive, and no step of the clock extends it.
+func (g *Gather) timeLeft() time.Duration {
+	return max(g.timeout-max(g.hints.env.Now().Sub(g.began), 0), 1)
+}
 
 // Failed reports whether any partition has an error.
 func (g *Gather) Failed() bool { return g.failed }

@@ -5,7 +5,7 @@ import (
 )
 
 // Verified tells the connection that the appends of a request may be proposed, except for the refused tokens.
-// It comes for a request with unverified appends unless Done comes first, and again after each Inquiry.
+// It comes for a request with unverified appends unless Done comes first.
 type Verified struct {
 	Slot    uint64
 	Refused []uint64

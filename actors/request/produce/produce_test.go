@@ -176,9 +176,6 @@ func BenchmarkBegin(b *testing.B) {
 	}
 }
 
-// The supervisor tells an actor that failed at its first message to stop: that is no second failure.
-func TestAnActorThatFailedBeforeItBeganStops(*testing.T) { (&Actor{}).onStopping() }
-
 func TestABatchThatGrowsInAnotherCodecIsRefused(t *testing.T) {
 	config := &partition.Config{MaxMessageBytes: 1 << 20}
 	small := batch.Build(batch.Options{Codec: batch.Zstd}, batch.Record{Value: make([]byte, 30<<20)})

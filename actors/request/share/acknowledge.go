@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -77,9 +78,11 @@ func (a *Actor) acknowledge(all []batches, renews bool) {
 		if to == nil {
 			to = &sessionPartition{Key: key}
 		}
-		a.tell(to, sharepartition.Acknowledge{
-			Key: key, Session: w.session.number, All: outcomes, ReplyTo: a.replyTo,
-			Token: w.number<<indexBits | uint64(index),
+		a.routeTo(to).Call(a.self, 0, func(replyTo kit.Address) kit.Request {
+			return sharepartition.Acknowledge{
+				Key: key, Session: w.session.number, All: outcomes, ReplyTo: replyTo,
+				Token: w.number<<indexBits | uint64(index),
+			}
 		})
 	}
 }

@@ -1,6 +1,8 @@
 package share
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,7 +35,6 @@ type pendingRequest struct {
 	session    *session
 	final      bool // it ends the session
 	results    []*result
-	checks     request.Checks
 
 	// The following fields are used by a ShareFetch that asks for records.
 	fetches   bool
@@ -178,20 +179,35 @@ func (a *Actor) acquire(one *sessionPartition) bool {
 		return false
 	}
 	one.ready, one.bytes = false, 0
-	message := w.limits
-	message.Key, message.ReplyTo, message.Token = one.Key, a.replyTo, one.token
 	w.acquiring = one
-	a.tell(one, message)
+	a.routeTo(one).Call(a.self, 0, func(replyTo kit.Address) kit.Request {
+		message := w.limits
+		message.Key, message.ReplyTo, message.Waiter, message.Token = one.Key, replyTo, a.self, one.token
+		return message
+	})
 	return true
 }
 
-// tell sends a message to a share-partition, by way of the manager if its address is not known.
-func (a *Actor) tell(one *sessionPartition, message any) {
-	if one.at.IsZero() {
-		a.env.Shares.Tell(message)
-		return
+// routeTo returns the address of a share-partition, or that of the manager if it is not known.
+func (a *Actor) routeTo(one *sessionPartition) kit.Address { return cmp.Or(one.at, a.env.Shares) }
+
+// onTerminated lets the sessions ask again for the records of a share-partition that has ended, since its
+// successor does not know that they wait.
+func (a *Actor) onTerminated(c *kit.Context, who kit.Address) {
+	var ended []uint64
+	for token, one := range a.parts {
+		if one.at == who {
+			ended = append(ended, token)
+		}
 	}
-	one.at.Tell(message)
+	slices.Sort(ended)
+	for _, token := range ended {
+		if one := a.parts[token]; one != nil { // The end of a request may have closed its session.
+			if one.at = (kit.Address{}); one.drained {
+				a.onReady(c, sharepartition.Ready{Token: token})
+			}
+		}
+	}
 }
 
 // fail sets the error of a partition. An unknown topic or partition does not end the wait, because a share
@@ -205,7 +221,6 @@ func (a *Actor) fail(one *sessionPartition, code protocol.Code) {
 
 // onAcquired handles the reply of a share-partition to Acquire.
 func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
-	a.replies.Received()
 	one := a.parts[m.Token]
 	if a.pending == nil || one == nil || a.pending.acquiring != one {
 		m.Records.Release()
@@ -214,6 +229,7 @@ func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
 	w := a.pending
 	w.acquiring = nil
 	one.at = m.From
+	c.Watch(m.From)
 	switch {
 	case m.Err != nil && !one.retried:
 		one.retried = a.acquire(one)
@@ -256,7 +272,6 @@ func (w *pendingRequest) take(one *sessionPartition, region partitionlog.Region,
 // onReady handles the notice that a share-partition has records again. If no request is waiting for them, the
 // actor sends Pass, so that the share-partition notifies the next share consumer.
 func (a *Actor) onReady(c *kit.Context, m sharepartition.Ready) {
-	a.replies.Received()
 	one := a.parts[m.Token]
 	if one == nil {
 		return // its Leave is on the way
@@ -273,14 +288,13 @@ func (a *Actor) onReady(c *kit.Context, m sharepartition.Ready) {
 func (a *Actor) pass(one *sessionPartition) {
 	if one.ready {
 		one.ready = false
-		a.tell(one, sharepartition.Pass{Key: one.Key, Session: one.session.number})
+		a.routeTo(one).Tell(sharepartition.Pass{Key: one.Key, Session: one.session.number})
 	}
 }
 
 // onAcknowledged notes that an acknowledgement is durable, or was refused. The token contains the index of
 // the partition's result.
 func (a *Actor) onAcknowledged(c *kit.Context, m sharepartition.Acknowledged) {
-	a.replies.Received()
 	w := a.pending
 	number, index := m.Token>>indexBits, int(m.Token&(1<<indexBits-1))
 	if w == nil || w.number != number || index >= len(w.results) {

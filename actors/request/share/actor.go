@@ -1,7 +1,6 @@
 package share
 
 import (
-	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -20,6 +19,7 @@ import (
 
 // Actor serves the share requests of one connection. See the package comment for its card.
 type Actor struct {
+	self      kit.Address
 	env       *request.Env
 	shared    *Sessions
 	client    request.Client
@@ -30,8 +30,6 @@ type Actor struct {
 	queue     []Request                    // later requests; the connection limits their number
 	finishing bool
 	reports   bool // see Request.Reports
-	replies   request.Replies
-	replyTo   kit.Address // counts the replies of share-partitions
 	ledger    *capacity.Ledger
 	holdings  holdings.Set // is released only if the actor is replaced
 }
@@ -52,10 +50,6 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
-	case request.Inquiry:
-		a.onInquiry(c, m)
-	case request.Barrier:
-		a.replies.MustBeComplete(c, m)
 	case Request:
 		a.onRequest(c, m)
 	case sharepartition.Acquired:
@@ -73,32 +67,21 @@ func (a *Actor) Receive(c *kit.Context) {
 	case fetch.Finish:
 		a.finishing = true
 		a.hurry(c)
+	case kit.Terminated:
+		a.onTerminated(c, m.Who)
 	case kit.Stopping:
 		a.onStopping()
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	a.replyTo = a.replies.Address(c.Self())
+	a.self = c.Self()
 	a.ledger = a.shared.Account.Open()
 	c.OnReplace(a.holdings.Close)
 	c.OnReplace(a.ledger.Close)
 }
 
-// onInquiry looks for a lost request, reply or timer.
-func (a *Actor) onInquiry(c *kit.Context, m request.Inquiry) {
-	a.replies.Check(c)
-	switch w := a.pending; {
-	case slices.ContainsFunc(a.queue, func(queued Request) bool { return queued.Slot == m.Slot }):
-	case w == nil || w.slot != m.Slot:
-		m.Refuse(nil)
-	case w.checks.Overdue(w.maxWait):
-		a.hurry(c)
-	}
-}
-
 func (a *Actor) onRequest(c *kit.Context, m Request) {
-	a.replies.Check(c) // Short polls get no Inquiry, and would never ask a partition whose Ready was lost.
 	if a.pending != nil {
 		a.queue = append(a.queue, m)
 		a.hurry(c)

@@ -11,7 +11,7 @@
 //	mailbox   one by one
 //	blocks    on disk, for the batch headers by which it counts the records of a response
 //	receives  Request, sharepartition.Acquired, sharepartition.Ready, sharepartition.Acknowledged, expired,
-//	          fetch.Hurry, fetch.Finish, fetch.Reauthenticated, request.Inquiry, request.Barrier
+//	          fetch.Hurry, fetch.Finish, fetch.Reauthenticated
 //	sends     fetch.Done or request.Done to its parent, once per Request, and fetch.Waits and
 //	          SessionChanged before it; sharepartition.Acquire, Acknowledge, Pass and Leave to
 //	          share-partitions

@@ -196,7 +196,7 @@ func (a *Actor) closeSession(s *session) {
 	for _, one := range kit.InOrder(a.parts) {
 		if one.session == s {
 			delete(a.parts, one.token)
-			a.tell(one, sharepartition.Leave{Key: one.Key, Session: s.number})
+			a.routeTo(one).Tell(sharepartition.Leave{Key: one.Key, Session: s.number})
 			one.holding.Take()
 		}
 	}

@@ -32,7 +32,7 @@ type Actor struct {
 	instances     *instances
 	sums          *sums
 	outbox        *outbox
-	sweepAt       time.Time // when the next sweep is due; zero if none is scheduled
+	nextSweep     kit.Alarm
 }
 
 // Spec returns how to spawn the actor.
@@ -58,7 +58,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case flush:
 		a.outbox.onFlush(c)
 	case delivered:
-		a.outbox.onDelivered(c)
+		a.outbox.onDelivered(c, m)
 	case kit.Stopping:
 		a.onStopping()
 	}
@@ -124,14 +124,12 @@ func (a *Actor) find(c *kit.Context, id InstanceID, client *Client) *instance {
 func (a *Actor) scheduleExpiry(c *kit.Context) {
 	known := a.instances.byID.Len()
 	a.options.Metrics.instances.Set(float64(known))
-	if now := c.Now(); known > 0 && now.Sub(a.sweepAt) > sweepEvery { // None is scheduled, or it was lost.
-		a.sweepAt = now.Add(sweepEvery)
-		c.After(sweepEvery, sweep{})
+	if known > 0 && !a.nextSweep.IsSet() {
+		a.nextSweep.Set(c, sweepEvery, sweep{})
 	}
 }
 
 func (a *Actor) onSweep(c *kit.Context) {
-	a.sweepAt = time.Time{}
 	a.instances.sweep(c.Now())
 	a.scheduleExpiry(c)
 }

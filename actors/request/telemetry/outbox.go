@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	common "go.opentelemetry.io/proto/otlp/common/v1"
@@ -39,11 +38,9 @@ type outbox struct {
 	bytes   int
 	writing int // number of reports in the in-flight write
 	cancel  context.CancelFunc
-	pause   kit.Timer                 // nil unless it is backing off
-	retryAt time.Time                 // the end of the pause
-	result  atomic.Pointer[delivered] // of the in-flight write, until it is handled
-	last    delivered                 // the result of the last write
-	warned  time.Time                 // when a partial success was last logged
+	pause   kit.Timer // nil unless it is backing off
+	last    delivered // the result of the last write
+	warned  time.Time // when a partial success was last logged
 	retries kit.Restarts
 }
 
@@ -83,11 +80,6 @@ func (o *outbox) add(c *kit.Context, id InstanceID, client *Client, report *otlp
 		o.bytes -= len(o.waiting[o.writing])
 		o.waiting = slices.Delete(o.waiting, o.writing, o.writing+1)
 		o.metrics.lost.Inc()
-	}
-	// The next report makes up for a lost message.
-	if o.onDelivered(c); o.pause != nil && c.Now().Sub(o.retryAt) > minBackoff {
-		o.pause.Stop()
-		o.pause = nil
 	}
 	o.write(c)
 }
@@ -138,12 +130,7 @@ func (o *outbox) write(c *kit.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	o.cancel = cancel
-	self := c.Self()
-	replyTo := kit.AddressFor(self.ID(), func(result any) {
-		o.result.Store(new(result.(delivered)))
-		self.Tell(result)
-	})
-	go o.collector.write(ctx, replyTo, body)
+	go o.collector.write(ctx, c.Self(), body)
 }
 
 // onFlush writes again after a pause.
@@ -153,13 +140,9 @@ func (o *outbox) onFlush(c *kit.Context) {
 }
 
 // onDelivered goes on with the next reports, or pauses after a failure.
-func (o *outbox) onDelivered(c *kit.Context) {
-	m := o.result.Swap(nil)
-	if m == nil {
-		return
-	}
+func (o *outbox) onDelivered(c *kit.Context, m delivered) {
 	o.cancel()
-	o.logChange(c, *m)
+	o.logChange(c, m)
 	switch {
 	case m.err == nil:
 		o.retries.Healthy()
@@ -177,7 +160,7 @@ func (o *outbox) onDelivered(c *kit.Context) {
 	}
 	backoff, _ := o.retries.Failed(c.Now()) // without a limit there is always a next time
 	delay := cmp.Or(retryDelay(m.retryAfter, c.Now()), backoff)
-	o.pause, o.retryAt = c.After(delay, flush{}), c.Now().Add(delay)
+	o.pause = c.After(delay, flush{})
 }
 
 // logChange logs the result of a write if it is of another kind than the last one. Partial successes may

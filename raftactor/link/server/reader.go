@@ -233,9 +233,11 @@ func (s *session) call(item *wire.Item) {
 	case tooMany:
 		s.fail(item.Number, link.ErrBusy.Error())
 	case !twice:
-		to.Tell(link.Incoming{
-			From: s.node, Service: service, Timeout: item.Timeout, Body: item.Body, ReplyTo: s.replyTo,
-			Token: item.Number,
+		to.Call(s.replyTo, 0, func(replyTo kit.Address) kit.Request {
+			return link.Incoming{
+				From: s.node, Service: service, Timeout: item.Timeout, Body: item.Body, ReplyTo: replyTo,
+				Token: item.Number,
+			}
 		})
 	}
 }

@@ -352,8 +352,7 @@ func TestDeadLettersAreBoundedAndOutlastTheirWriter(t *testing.T) {
 		})[0]
 		p.createTopic("jobs", 1)
 		p.sendNumbers("jobs", 0, 200)
-		fault := kit.Fault{Path: "**/letters", Message: "deadletter.Send", Do: kit.Drop, Times: -1}
-		_, err := faults.Add(fault)
+		_, err := faults.Add(kit.Fault{Path: "**/group-dlq.jobs-*", Message: "group.Propose", Do: kit.Stall, Times: -1})
 		must(t, err)
 		p.workers(broker.WorkerOptions{DeadLetterTopic: "dlq.jobs", MaxPrefetch: -1}, rejectJob)
 		if time.Sleep(20 * time.Second); ranges.Load() != 32 {
@@ -361,8 +360,7 @@ func TestDeadLettersAreBoundedAndOutlastTheirWriter(t *testing.T) {
 		}
 
 		faults.Clear()
-		fault.Do, fault.Times = kit.Panic, 1
-		_, err = faults.Add(fault)
+		_, err = faults.Add(kit.Fault{Path: "**/letters", Message: "deadletter.Send"})
 		must(t, err)
 		_, err = p.admin().CreatePartitions(t.Context(), 1, "jobs")
 		must(t, err)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -43,11 +45,12 @@ func TestNodeWithoutVoteSaysSo(t *testing.T) {
 		n, log := w.nodes[2], new(testcluster.Log)
 		n.stop()
 		n.Disk, n.Log = vfs.NewMem(), zerolog.New(log)
-		deaf, err := n.Faults.Add(kit.Fault{
-			Path: "broker/metadata", Message: "group.ReplicaDescribed", Times: -1, Do: kit.Drop,
-		})
-		if err != nil {
-			t.Fatal(err)
+		var isDeaf atomic.Bool
+		isDeaf.Store(true)
+		n.tamper = func(message any) {
+			if m, is := message.(group.ReplicaDescribed); is && isDeaf.Load() && len(m.State.Memberships) > 0 {
+				m.State.Memberships[0].Voters = nil
+			}
 		}
 		n.start()
 		if len(log.Lines("serving clients before this node votes")) != 1 {
@@ -64,7 +67,7 @@ func TestNodeWithoutVoteSaysSo(t *testing.T) {
 		if !n.crash("broker/metadata") {
 			t.Fatal("there is no metadata actor")
 		}
-		n.Faults.Remove(deaf)
+		isDeaf.Store(false)
 		ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 		defer cancel()
 		for n.page(forNext) != "ready\n" {

@@ -64,6 +64,7 @@ type node struct {
 	mu        sync.Mutex
 	actorTree *actorTree              // since the last start
 	observer  *sharedlogtest.Observer // since the last start
+	tamper    func(message any)       // may change a message before its actor handles it
 	sorter    sharedlogtest.Counts    // of the brokers that have ended
 	sortSeed  uint64                  // chooses other settings of the sorter for each start
 	sortsNow  bool                    // instead, the sorter has no delay and no limit on its rate
@@ -166,6 +167,9 @@ func (n *node) tryStart() error {
 		n.world.chargeTurn()
 		path := who.ID()
 		observer.Trace(who, message)
+		if n.tamper != nil {
+			n.tamper(message)
+		}
 		tree.note(path, message)
 		respawns.check(n, path, message)
 		n.world.trace(n, path, message)

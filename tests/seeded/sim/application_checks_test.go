@@ -66,7 +66,7 @@ func (l *applications) onSent(m producer.Sent) {
 }
 
 func mayBeStored(err error) bool {
-	return err == nil || errors.Is(err, producer.ErrTimeout) || errors.Is(err, kit.ErrStopped)
+	return err == nil || errors.Is(err, producer.ErrTimeout) || kit.IsGone(err)
 }
 
 func (l *applications) onProcessed(r stored) {

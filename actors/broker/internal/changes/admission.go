@@ -132,7 +132,7 @@ func (p *Admission) Discover(m server.Discovery) ([]byte, error) {
 // announce does what cluster add-node does, without waiting: the new node asks until it is expected.
 func (p *Admission) announce(node admin.AddNode, host string) {
 	action := node.Action()
-	p.changer.metadata.Tell(metadata.Submit{
+	metadata.Call(p.changer.metadata, 0, metadata.Submit{
 		Request: action.Request,
 		ReplyTo: kit.AddressFor("join", func(message any) {
 			if submitted, is := message.(metadata.Submitted); is {

@@ -107,7 +107,7 @@ func (p *pendingLosses) store(i *image.Image, actor kit.Address) {
 				p.remove(text)
 			}
 		})
-		actor.Tell(metadata.Submit{Request: controller.ReportLoss(text), Timeout: roundEvery, ReplyTo: replyTo})
+		metadata.Call(actor, 0, metadata.Submit{Request: controller.ReportLoss(text), Timeout: roundEvery, ReplyTo: replyTo})
 	}
 }
 

@@ -53,6 +53,7 @@ type Actor struct {
 
 	pending   []groupactor.Write // writes collected in this turn
 	proposals coordinatorkit.Proposals[[]groupactor.Write]
+	check     kit.Alarm // sends coordinatorkit.Overdue
 	markers   markers
 	reads     reads
 
@@ -101,15 +102,13 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.flush(c)
 		a.confirm(c)
 		a.maybeSweep(c)
-		a.proposals.Watch(c, a.loader != nil || a.reads.token != 0 || !a.markers.idle())
+		coordinatorkit.CheckSoon(c, &a.check, a.loader != nil || a.reads.token != 0 || !a.markers.idle())
 	case kit.ChildFailed:
 		a.onGroupEnded(c, m.Who)
 	case kit.Terminated:
 		a.onGroupEnded(c, m.Who)
 	case kit.Stopping:
 		a.idle.ledger.Close()
-		refuse(a.reads.inflight, protocol.NotCoordinator)
-		refuse(a.reads.next, protocol.NotCoordinator)
 		for _, one := range a.groups {
 			a.options.Settings.Metrics.RemoveGroup(one.listing)
 		}
@@ -168,7 +167,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 func (a *Actor) onForget(m groupactor.Forget) {
 	for _, handle := range a.inOrder() {
 		handle.changes++
-		m.SendTo(handle.address)
+		handle.address.Tell(m)
 	}
 	a.idle.post(m, func(_ string, idle *groupactor.Idle) bool { return idle.MayUse(m.Topics) })
 }
@@ -192,9 +191,8 @@ func (a *Actor) onCleanup(c *kit.Context) {
 	})
 }
 
-// onOverdue repeats the steps that have failed, or whose message may be lost.
+// onOverdue repeats the steps that have failed.
 func (a *Actor) onOverdue(c *kit.Context) {
-	a.proposals.CheckTimeouts(c, a.options.Replica.Core)
 	a.resumeLoad(c)
 	a.markers.watched = false
 	a.follow(c)
@@ -236,7 +234,7 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 func (one *groupHandle) forward(now time.Time, m groupactor.Ask) {
 	one.sent++
 	one.note(now, m.Body)
-	one.address.Tell(m)
+	one.address.Forward(m, m.ReplyTo)
 }
 
 // inOrder returns the groups with an actor in the order of their names.
@@ -315,7 +313,7 @@ func (a *Actor) arm(c *kit.Context) {
 func (a *Actor) onTick(c *kit.Context) {
 	a.timer.Stop()
 	for _, one := range a.wakes.Expire(c.Now()) {
-		one.address.Tell(groupactor.Tick{To: one.address})
+		one.address.Tell(groupactor.Tick{})
 	}
 	a.arm(c)
 }

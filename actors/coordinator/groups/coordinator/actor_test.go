@@ -176,8 +176,9 @@ func (s *stage) send(to kit.Address, offset int64) <-chan coordinatorkit.Answere
 		New: func() kit.Actor { return collector(answers) },
 	})
 	item := groupactor.CommitItem{TopicPartition: place, Offset: records.Offset{Offset: offset, LeaderEpoch: -1}, Retention: -1}
-	to.Tell(groupactor.Ask{
-		Group: "g", Body: groupactor.Commit{Generation: -1, Items: []groupactor.CommitItem{item}}, ReplyTo: caller,
+	to.Call(caller, 0, func(replyTo kit.Address) kit.Request {
+		commit := groupactor.Commit{Generation: -1, Items: []groupactor.CommitItem{item}}
+		return groupactor.Ask{Group: "g", Body: commit, ReplyTo: replyTo}
 	})
 	requesttest.Eventually(s.t, func() bool { return s.core.Proposals.Load() > before })
 	return answers

@@ -60,7 +60,7 @@ func sizeOf(list []batch.Record) int {
 }
 
 func answer(w groupactor.Write, code protocol.Code) {
-	w.Group.Tell(groupactor.Written{To: w.Group, Token: w.Token, Code: code})
+	w.Group.Tell(groupactor.Written{Token: w.Token, Code: code})
 }
 
 // propose proposes writes as one batch, which is part of a transaction if one is given.
@@ -76,7 +76,6 @@ func (a *Actor) propose(c *kit.Context, writes []groupactor.Write, in *groupacto
 			list = append(list, record)
 		}
 	}
-	token := a.proposals.Add(writes)
 	request, options := partition.Append{Epoch: a.options.Epoch}, batch.Options{}
 	if in != nil {
 		a.markers.begin(in.ProducerID, a.options.Replica.View().End())
@@ -87,7 +86,7 @@ func (a *Actor) propose(c *kit.Context, writes []groupactor.Write, in *groupacto
 		}
 	}
 	request.Batch = batch.Build(options, list...)
-	a.options.Replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: token})
+	a.proposals.Propose(c, a.options.Replica.Core, request, writes)
 }
 
 // onProposed tells the groups the outcome of their writes.
@@ -117,9 +116,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		code = protocol.NotCoordinator // committed, but the result cannot be delivered in log order
 	}
 	for _, one := range writes {
-		one.Group.Tell(groupactor.Written{
-			To: one.Group, Token: one.Token, Code: code, Offset: int64(appended.BaseOffset),
-		})
+		one.Group.Tell(groupactor.Written{Token: one.Token, Code: code, Offset: int64(appended.BaseOffset)})
 	}
 	if code == protocol.NotCoordinator {
 		c.Log().Info().Err(err).Msg("group write was not committed here; restarting from the log")

@@ -110,11 +110,7 @@ func (a *Actor) activate(c *kit.Context, id string) *groupHandle {
 		handle.commits = 1
 	}
 	for _, message := range a.idle.inboxes[id] {
-		if forget, is := message.(groupactor.Forget); is {
-			forget.SendTo(handle.address)
-		} else {
-			handle.address.Tell(message)
-		}
+		handle.address.Tell(message)
 	}
 	delete(a.idle.inboxes, id)
 	return handle

@@ -112,7 +112,7 @@ func TestIdleGroupsForgetADeletedTopic(t *testing.T) {
 		s := newStage(t)
 		to := s.coordinator()
 		s.abandon(to)
-		groupactor.Forget{Topics: []string{place.Topic}}.SendTo(to)
+		to.Tell(groupactor.Forget{Topics: []string{place.Topic}})
 		time.Sleep(time.Minute)
 		s.expectListed(to, 0)
 		s.group = "g0"

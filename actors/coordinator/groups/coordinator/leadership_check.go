@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"context"
+	"errors"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -34,8 +36,7 @@ func (r *reads) noteTurn(now time.Time) {
 	r.lastTurn = now
 }
 
-// confirmTimeout is the time after which a leadership check is replaced by a new one, so that a lost reply
-// does not block later requests.
+// confirmTimeout is the time after which a leadership check fails, and its clients look for the coordinator.
 const confirmTimeout = 5 * time.Second
 
 // heartbeatLease is how long after a leadership check heartbeats are answered without another one. It is half
@@ -67,27 +68,16 @@ func (r *reads) wait(m groupactor.Ask) { r.next = append(r.next, m) }
 // answers reports whether m is the reply to the leadership check in flight.
 func (r *reads) answers(m group.Proposed) bool { return r.token != 0 && r.token == m.Token }
 
-// refuse fails the waiting requests with code.
-func refuse(waiting []groupactor.Ask, code protocol.Code) {
-	for _, one := range waiting {
-		one.Answer(code, nil)
-	}
-}
-
-// confirm starts a leadership check for the waiting requests, unless an earlier check is in flight and has
-// not timed out.
+// confirm starts a leadership check for the waiting requests, unless an earlier check is in flight.
 func (a *Actor) confirm(c *kit.Context) {
-	if a.reads.token != 0 && c.Now().Sub(a.reads.since).Abs() >= confirmTimeout {
-		refuse(a.reads.inflight, protocol.CoordinatorNotAvailable)
-		a.reads.token, a.reads.inflight = 0, nil
-	}
 	if len(a.reads.next) == 0 || a.reads.token != 0 {
 		return
 	}
 	a.reads.token, a.reads.since, a.reads.frozen = a.proposals.Token(), c.Now(), false
 	a.reads.inflight, a.reads.next = a.reads.next, nil
 	check := group.Confirm{Term: uint64(a.options.Epoch)}
-	a.options.Replica.Core.Tell(group.Propose{Request: check, ReplyTo: c.Self(), Token: a.reads.token})
+	group.Call(a.options.Replica.Core, confirmTimeout,
+		group.Propose{Request: check, ReplyTo: c.Self(), Token: a.reads.token})
 }
 
 // onConfirmed passes on the requests that waited for the confirmation. Their group may have gone or failed
@@ -101,6 +91,8 @@ func (a *Actor) onConfirmed(c *kit.Context, now time.Time, err error) {
 	a.catchUp()
 	for _, m := range inflight {
 		switch {
+		case errors.Is(err, context.DeadlineExceeded):
+			m.Answer(protocol.CoordinatorNotAvailable, nil)
 		case err != nil:
 			m.Answer(codeOf(err), nil)
 		case a.reads.frozen && a.reads.lacksLease(m.Body, now):

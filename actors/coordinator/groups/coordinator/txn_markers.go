@@ -108,9 +108,7 @@ func (a *Actor) scanMarkers(end protocol.Offset, decided bool) error {
 func (a *Actor) end(producer, at int64, commit bool) {
 	for _, group := range a.markers.ended(producer, at) {
 		if known := a.groups[group]; known != nil {
-			known.address.Tell(groupactor.EndTransaction{
-				To: known.address, ProducerID: producer, Commit: commit, Offset: at,
-			})
+			known.address.Tell(groupactor.EndTransaction{ProducerID: producer, Commit: commit, Offset: at})
 		}
 	}
 }
@@ -149,7 +147,7 @@ func (a *Actor) follow(c *kit.Context) {
 		c.Self().Tell(followOn{})
 	case !m.idle():
 		m.watched, m.beyond = true, m.next
-		a.options.Replica.Waiters.Tell(partition.Wait{Offset: m.next, ReplyTo: c.Self()})
+		a.options.Replica.Await(partition.Wait{Offset: m.next, ReplyTo: c.Self()})
 	}
 }
 

@@ -23,12 +23,6 @@ type Options struct {
 // notifyInterval is the minimum time between two change notifications, because each may bump a group's epoch.
 const notifyInterval = time.Second
 
-// resubscribeAfter is the delay before subscribing again after the metadata actor has failed.
-const resubscribeAfter = 50 * time.Millisecond
-
-// resyncInterval bounds how long a missed image goes unnoticed.
-const resyncInterval = 3 * time.Second
-
 // Actor resolves regex subscriptions. See the package comment for its card.
 type Actor struct {
 	options    Options
@@ -38,7 +32,7 @@ type Actor struct {
 	follows    map[kit.Address]map[string]bool // expressions by follower
 	notifiedAt time.Time
 
-	notification, resubscription kit.Reminder
+	notification kit.Reminder
 }
 
 // Spec returns how to spawn the expressions actor.
@@ -59,36 +53,25 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.Every(resyncInterval, resync{})
-		a.subscribe(c)
+		c.Follow(a.options.Metadata, metadata.Subscribe{Who: c.Self()})
 	case Follow:
 		a.onFollow(c, m)
 	case Leave:
 		a.leave(c, m.Who, m.Expression)
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
-	case resync:
-		a.onResync(c)
 	case tell:
 		a.onTell(c)
-	case resubscribe:
-		a.subscribe(c)
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	}
-}
-
-func (a *Actor) subscribe(c *kit.Context) {
-	a.resubscription.Stop()
-	c.Watch(a.options.Metadata)
-	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
 
 // onFollow sends the current matches of the expression.
 func (a *Actor) onFollow(c *kit.Context, m Follow) {
 	one, err := a.table.put(m.Expression, namesOf(a.image))
 	if err != nil {
-		m.Who.Tell(Matched{to: m.Who, Expression: m.Expression, Err: err})
+		m.Who.Tell(Matched{Expression: m.Expression, Err: err})
 		return
 	}
 	if a.follows[m.Who] == nil {
@@ -100,7 +83,7 @@ func (a *Actor) onFollow(c *kit.Context, m Follow) {
 	}
 	a.follows[m.Who][m.Expression] = true
 	a.followers[m.Expression][m.Who] = true
-	m.Who.Tell(Matched{to: m.Who, Expression: m.Expression, Topics: one.share()})
+	m.Who.Tell(Matched{Expression: m.Expression, Topics: one.share()})
 }
 
 // leave removes a follower of an expression, and the expression with the last one.
@@ -118,17 +101,9 @@ func (a *Actor) leave(c *kit.Context, who kit.Address, expression string) {
 	}
 }
 
-// onResync subscribes again if the actor is behind, which makes the metadata actor send its image.
-func (a *Actor) onResync(c *kit.Context) {
-	if a.options.Image().Version() > a.image.Version() {
-		a.subscribe(c)
-	}
-}
-
 // onImageChanged updates the matches for created and deleted topics.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	skipped := m.Image.Version() > a.image.Version()+uint64(len(m.Events))
-	if a.image = m.Image; m.First || skipped {
+	if a.image = m.Image; m.First {
 		a.table.rebuild(func() iter.Seq[string] { return namesOf(a.image) })
 	}
 	for _, event := range m.Events {
@@ -155,7 +130,7 @@ func (a *Actor) maybeNotify(c *kit.Context) {
 	for _, expression := range slices.Sorted(maps.Keys(a.table.changed)) {
 		topics := a.table.changed[expression].share()
 		for who := range a.followers[expression] {
-			who.Tell(Matched{to: who, Expression: expression, Topics: topics})
+			who.Tell(Matched{Expression: expression, Topics: topics})
 		}
 	}
 	clear(a.table.changed)
@@ -166,12 +141,8 @@ func (a *Actor) onTell(c *kit.Context) {
 	a.maybeNotify(c)
 }
 
-// onTerminated forgets a group that is gone, or waits for the next metadata actor.
+// onTerminated forgets a group that is gone.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
-	if m.Who.Equal(a.options.Metadata) {
-		a.resubscription.Set(c, resubscribeAfter, resubscribe{})
-		return
-	}
 	for _, expression := range slices.Collect(maps.Keys(a.follows[m.Who])) {
 		a.leave(c, m.Who, expression)
 	}

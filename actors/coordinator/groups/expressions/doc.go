@@ -9,7 +9,7 @@
 //	loses     nothing: it is all in the image and in the groups
 //	mailbox   one by one
 //	blocks    never; a new expression takes a moment for each topic, which only further expressions wait for
-//	receives  Follow, Leave, metadata.ImageChanged, tell, resubscribe, resync
+//	receives  Follow, Leave, metadata.ImageChanged, tell
 //	sends     Matched to the groups; metadata.Subscribe
 //
 // Each expression is compiled once, however many members use it. It is matched against all topics once, and

@@ -27,7 +27,6 @@ type Leave struct {
 
 // Matched tells which topics an expression matches, in the order of their names. Topics is never changed.
 type Matched struct {
-	to         kit.Address
 	Expression string
 	Topics     []string
 	// Err is ErrAway, or a *protocol.Error with INVALID_REGULAR_EXPRESSION. Then the expression is not
@@ -35,21 +34,8 @@ type Matched struct {
 	Err error
 }
 
-// Refuse implements kit.Request: a follower that has missed its matches has to ask again.
-func (m Matched) Refuse(error) {
-	if !m.to.IsZero() {
-		m.to.Tell(Matched{Expression: m.Expression, Err: ErrAway})
-	}
-}
-
 // IsReply implements kit.Reply: the caller may be gone.
 func (Matched) IsReply() {}
 
 // tell ends the pause between two reports of changes.
 type tell struct{}
-
-// resubscribe ends the delay before subscribing to a restarted metadata actor.
-type resubscribe struct{}
-
-// resync makes the actor compare its image with the current one.
-type resync struct{}

@@ -14,7 +14,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/internal/capacity"
-	"github.com/chronik-go/chronik/protocol"
 )
 
 // Options configure the actor of a group.
@@ -100,12 +99,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.checkStateOp(c, a.stateOps.answered(m))
 	case askAgain:
 		a.sendStateRPCs(c, m.op)
-	case missed:
-		c.Stop(c.Self())
 	case kit.Terminated:
 		a.onAway(c)
 	case kit.Stopping:
-		a.onStopping()
+		a.ledger.Close()
 	}
 }
 
@@ -265,13 +262,4 @@ func (a *Actor) publish(c *kit.Context) {
 	if before != nil && now.Type == before.Type && now.Epoch > before.Epoch {
 		a.options.Settings.Metrics.rebalanced(now.Type)
 	}
-}
-
-// onStopping answers all waiting requests with NOT_COORDINATOR.
-func (a *Actor) onStopping() {
-	a.ledger.Close()
-	for _, to := range kit.InOrder(a.asks) {
-		to.replyTo.Tell(coordinatorkit.Answered{Token: to.token, Code: protocol.NotCoordinator})
-	}
-	a.asks = nil
 }

@@ -10,7 +10,7 @@
 //	mailbox   one by one
 //	blocks    never
 //	receives  Ask, ReadOffsets, Tick, Expire, Forget, EndSessions, Written, EndTransaction, Retire,
-//	          expressions.Matched, follow, interbroker.Answered, askAgain, missed
+//	          expressions.Matched, follow, interbroker.Answered, askAgain
 //	sends     coordinatorkit.Answered and OffsetsRead to callers; Write, WakeAt, Vacant, Retired to the
 //	          coordinator; expressions.Follow, expressions.Leave; interbroker.Ask
 //

@@ -124,35 +124,18 @@ type Committed struct {
 }
 
 // Tick is the wake-up that WakeAt asked for.
-type Tick struct{ To kit.Address }
-
-// Refuse implements kit.Request.
-func (m Tick) Refuse(error) { m.To.Tell(missed{}) }
+type Tick struct{}
 
 // Expire makes the group remove the offsets whose retention time has passed.
 type Expire struct{}
 
-// EndSessions says that a standby cluster has sealed some topics. If it is lost, the sessions time out.
+// EndSessions says that a standby cluster has sealed some topics.
 type EndSessions struct{ Topics []string }
 
 // Forget makes the group remove the offsets of topics that are gone.
 type Forget struct {
 	Topics []string
 	IDs    []records.TopicID // of the same topics
-	to     kit.Address       // zero in a repetition
-}
-
-// SendTo sends the message, and repeats it once if it is refused.
-func (m Forget) SendTo(receiver kit.Address) {
-	m.to = receiver
-	receiver.Tell(m)
-}
-
-// Refuse implements kit.Request.
-func (m Forget) Refuse(error) {
-	if !m.to.IsZero() {
-		m.to.Tell(Forget{Topics: m.Topics, IDs: m.IDs})
-	}
 }
 
 // Write asks the coordinator to append records to the log, together or not at all. Answered with Written.
@@ -164,40 +147,26 @@ type Write struct {
 	Transaction *Transaction
 }
 
-// Refuse implements kit.Request.
-func (m Write) Refuse(error) { m.Group.Tell(missed{}) }
-
 // Written answers Write: the records are committed, in a batch that begins at Offset, if Code is None.
 type Written struct {
-	To     kit.Address // the group
 	Token  uint64
 	Code   protocol.Code
 	Offset int64
 }
 
-// Refuse implements kit.Request.
-func (m Written) Refuse(error) { m.To.Tell(missed{}) }
-
 // EndTransaction tells a group how a transaction of a producer ended, by a marker at an offset of the log.
 // The group has received Written for everything that the producer wrote before.
 type EndTransaction struct {
-	To         kit.Address // the group
 	ProducerID int64
 	Commit     bool
 	Offset     int64
 }
-
-// Refuse implements kit.Request.
-func (m EndTransaction) Refuse(error) { m.To.Tell(missed{}) }
 
 // WakeAt asks for a Tick.
 type WakeAt struct {
 	Group kit.Address
 	At    time.Time
 }
-
-// Refuse implements kit.Request.
-func (m WakeAt) Refuse(error) { m.Group.Tell(missed{}) }
 
 // Vacant tells the coordinator that the group may go, if it was sent no more than Handled messages.
 type Vacant struct {
@@ -221,13 +190,6 @@ type Retired struct {
 
 // IsReply implements kit.Reply.
 func (Retired) IsReply() {}
-
-// missed says that a message between the group and its coordinator was not delivered. Their states may differ
-// now, so the group stops, and the coordinator reads it from the log again.
-type missed struct{}
-
-// IsReply implements kit.Reply: usually the group has stopped already.
-func (missed) IsReply() {}
 
 // follow ends the pause before the expressions actor is asked again.
 type follow struct{}

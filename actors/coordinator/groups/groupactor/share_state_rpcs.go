@@ -220,7 +220,7 @@ func (a *Actor) sendStateRPCs(c *kit.Context, number uint64) {
 	}
 	op.retry.Set(c, stateOpTimeout, askAgain{number}) // A slow disk may need all of that time.
 	for _, one := range a.stateOps.nextRPCs(a.options.Group, number, settings.Leader) {
-		settings.Brokers.Tell(interbroker.Ask{
+		interbroker.Call(settings.Brokers, interbroker.Ask{
 			Node: one.node, Request: one.request, Timeout: stateOpTimeout, ReplyTo: c.Self(), Token: one.token,
 		})
 	}

@@ -99,10 +99,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onSubmitted(c, m)
 	case link.Incoming:
 		a.onIncoming(c, m)
-	case kit.Stopping:
-		for _, one := range a.forwarded.Drain() {
-			one.Refuse(kit.ErrStopped)
-		}
 	}
 }
 
@@ -178,7 +174,7 @@ func (a *Actor) write(c *kit.Context, token uint64) {
 		a.abandon(c, token, err)
 	case topic == nil:
 		enabled := "true"
-		a.options.Metadata.Tell(metadata.Submit{
+		metadata.Call(a.options.Metadata, 0, metadata.Submit{
 			Request: controller.CreateTopic{
 				Name: settings.Topic, Partitions: controller.FromDefault, ReplicationFactor: controller.FromDefault,
 				Configs: map[string]*string{EnabledTopic: &enabled},
@@ -260,7 +256,7 @@ func (a *Actor) propose(c *kit.Context, replica *partition.Replica, records batc
 	case a.options.Low != nil && a.options.Low(replica):
 		return errDiskLow
 	}
-	replica.Core.Tell(group.Propose{
+	group.Call(replica.Core, 0, group.Propose{
 		Request: partition.Append{Batch: records}, ReplyTo: c.Self(), Token: token,
 	})
 	return nil

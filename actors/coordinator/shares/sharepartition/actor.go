@@ -126,7 +126,6 @@ func (a *Actor) Receive(c *kit.Context) {
 			a.on(c, message)
 		}
 		a.endTurn(c)
-		a.proposals.Watch(c, a.fetchingRemote || a.dlqSends > 0)
 	case kit.Stopping:
 		a.onStopping(c)
 	}
@@ -139,9 +138,6 @@ func (a *Actor) on(c *kit.Context, message any) {
 		return
 	case remoteFetched:
 		a.onRemoteFetched(c)
-		return
-	case coordinatorkit.Overdue:
-		a.onOverdue(c)
 		return
 	case idle:
 		a.onIdle(c)
@@ -208,15 +204,7 @@ func (a *Actor) shouldStop() bool {
 }
 
 func (a *Actor) propose(c *kit.Context, token uint64, request any) {
-	a.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: a.proposals.Add(token)})
-	a.proposals.Watch(c, true)
-}
-
-// onOverdue repeats the requests whose reply may be lost.
-func (a *Actor) onOverdue(c *kit.Context) {
-	a.proposals.CheckTimeouts(c, a.replica.Core)
-	a.onRemoteFetched(c)
-	a.resendToDLQ(c)
+	a.proposals.Propose(c, a.replica.Core, request, token)
 }
 
 // onAcquire acquires records for a session, or queues the session as a waiter if none are available.
@@ -228,7 +216,7 @@ func (a *Actor) onAcquire(c *kit.Context, m Acquire) {
 	reply := a.acquire(c, &m)
 	reply.Token, reply.From = m.Token, c.Self()
 	if reply.Records == nil && reply.Code == protocol.None {
-		a.waiting = append(a.waiting, waiter{m.Session, m.MinBytes, caller{m.ReplyTo, m.Token}})
+		a.waiting = append(a.waiting, waiter{m.Session, m.MinBytes, caller{m.Waiter, m.Token}})
 	}
 	m.ReplyTo.Tell(reply)
 }
@@ -341,7 +329,7 @@ func (a *Actor) onIdle(c *kit.Context) {
 		a.stopping = true
 		return
 	}
-	// After a lost Woken or Pass, sessions would get records only when they ask again.
+	// If a session has ended before its Pass, the others would get records only when they ask again.
 	a.unwatch(c)
 	a.busy, a.notified = false, 0
 	a.idleTimer.Set(c, idleInterval, idle{})
@@ -378,7 +366,7 @@ func (a *Actor) watchPartition(c *kit.Context) {
 	}
 	a.watch++
 	a.watched = true
-	a.replica.Waiters.Tell(partition.Wait{
+	a.replica.Await(partition.Wait{
 		Offset: offset, Stable: settings.Committed, Known: a.leadership,
 		ReplyTo: c.Self(), Token: a.watch,
 	})
@@ -391,15 +379,7 @@ func (a *Actor) unwatch(c *kit.Context) {
 	}
 }
 
-// onStopping wakes all waiters and fails all pending requests, so that their sessions retry.
 func (a *Actor) onStopping(c *kit.Context) {
-	for _, one := range a.waiting {
-		one.replyTo.Tell(Ready{Token: one.token})
-	}
-	for _, write := range append(a.writes, pendingWrite{callers: a.callers}) {
-		write.reply(protocol.NotLeaderOrFollower)
-	}
-	a.stash.Refuse(kit.ErrStopped)
 	a.unwatch(c)
 	a.options.Metrics.inFlight(&a.counted, 0)
 }

@@ -16,7 +16,7 @@
 //	mailbox   batched: all acknowledgements of a turn become one proposal to the partition's Raft group
 //	blocks    on disk, when a cold read looks up an index
 //	receives  Acquire, Acknowledge, Pass, Leave, Reload, group.Proposed, partition.Woken,
-//	          deadletter.Delivered, DLQWriterStarted, remoteFetched, expired, idle, coordinatorkit.Overdue
+//	          deadletter.Delivered, DLQWriterStarted, remoteFetched, expired, idle
 //	sends     Acquired, Acknowledged, Ready (share sessions); group.Propose and partition.Wait (the partition);
 //	          deadletter.Send; LoadFailed (the parent)
 //

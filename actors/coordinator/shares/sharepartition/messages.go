@@ -28,6 +28,7 @@ type Acquire struct {
 	MaxBytes   int // byte limit; at least one batch is returned
 	MinBytes   int // new records are not acquired until this many bytes are available
 	ReplyTo    kit.Address
+	Waiter     kit.Address // gets Ready; it has to watch Acquired.From, whose successor sends none
 	Token      uint64
 }
 

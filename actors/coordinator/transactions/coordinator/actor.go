@@ -54,7 +54,7 @@ type Actor struct {
 	timer    kit.Reminder // sends the message again at timerFor
 	timerFor time.Time
 
-	idAges, markerAges, checkAges coordinatorkit.Ages // see overdue.go
+	check kit.Alarm // sends coordinatorkit.Overdue
 }
 
 // Spec returns how to spawn the coordinator of a partition.
@@ -170,7 +170,9 @@ func (a *Actor) proceed(c *kit.Context) {
 	a.reply(e.answers)
 	a.confirm(c, e.unconfirmed)
 	for _, number := range e.idRequests {
-		a.options.Metadata.Tell(metadata.AllocateProducerID{ReplyTo: c.Self(), Token: number})
+		a.options.Metadata.Call(c.Self(), replyTimeout, func(replyTo kit.Address) kit.Request {
+			return metadata.AllocateProducerID{ReplyTo: replyTo, Token: number}
+		})
 	}
 	a.pending = append(a.pending, e.writes...)
 	a.flush(c)
@@ -178,7 +180,7 @@ func (a *Actor) proceed(c *kit.Context) {
 	a.checkHold(c)
 	a.send(c)
 	a.arm(c)
-	a.proposals.Watch(c, a.awaitsReply())
+	coordinatorkit.CheckSoon(c, &a.check, a.loader != nil || len(a.markers.asked) > 0)
 	a.publishEvents(c)
 	c.Guard(func() { a.options.Metrics.note(a.options.Replica.Partition, a.core.takeCounts()) })
 }
@@ -191,12 +193,7 @@ func (a *Actor) reply(answers []answer) {
 	}
 }
 
-// onStopping answers the waiting requests with NOT_COORDINATOR.
 func (a *Actor) onStopping() {
-	for _, m := range kit.InOrder(a.asks) {
-		m.Answer(protocol.NotCoordinator, nil)
-	}
-	a.asks = nil
 	a.core.ledger.Close()
 	a.options.Metrics.forget(a.options.Replica.Partition)
 }

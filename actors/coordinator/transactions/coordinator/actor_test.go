@@ -386,7 +386,9 @@ func TestCoordinatorWithoutAnAnswerGivesWayToTheNext(t *testing.T) {
 		end := transaction.End{Producer: s.begin(first), Commit: true, TxnVersion: transaction.Version2}
 		s.core.Hold.Store(true)
 		var told atomic.Value
-		first.Tell(Ask{ID: "id", Body: end, ReplyTo: kit.AddressFor("client", told.Store)})
+		first.Call(kit.AddressFor("client", told.Store), 0, func(to kit.Address) kit.Request {
+			return Ask{ID: "id", Body: end, ReplyTo: to}
+		})
 		select {
 		case <-first.Done():
 		case <-time.After(2 * time.Minute):

@@ -80,7 +80,7 @@ type proposal struct {
 
 // submit gives a request to the partition's Raft group.
 func (a *Actor) submit(c *kit.Context, request any, p proposal) {
-	a.options.Replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: a.proposals.Add(p)})
+	a.proposals.Propose(c, a.options.Replica.Core, request, p)
 }
 
 // onProposed tells the core the outcome of its records, and answers the clients that waited for the

@@ -31,7 +31,7 @@ func (a *Actor) read(c *kit.Context) {
 	a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
 }
 
-// resumeLoad repeats the step of the load that has failed or was lost.
+// resumeLoad repeats the step of the load that has failed.
 func (a *Actor) resumeLoad(c *kit.Context) {
 	barrier := func() { a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch) }
 	if a.loader != nil && a.loader.Resume(barrier) {

@@ -70,6 +70,7 @@ type markerQueue struct {
 type markerRequest struct {
 	node  int32
 	items []*pendingMarker
+	age   int   // in checks; see overdue.go
 	slow  *slow // the slow partition that the request is for; nil for a regular request
 }
 
@@ -215,7 +216,7 @@ func (m *markerQueue) takeSlow() (token uint64, node int32, items []*pendingMark
 	p.ready, p.inflight = p.ready[len(items):], true
 	m.last++
 	m.slowInflight++
-	m.asked[m.last] = markerRequest{p.node, items, p}
+	m.asked[m.last] = markerRequest{node: p.node, items: items, slow: p}
 	return m.last, p.node, items, true
 }
 

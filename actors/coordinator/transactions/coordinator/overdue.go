@@ -1,8 +1,8 @@
 package coordinator
 
 import (
-	"maps"
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
@@ -15,30 +15,15 @@ const (
 	maxDoublings = 2
 )
 
-func (a *Actor) awaitsReply() bool {
-	return a.loader != nil || len(a.core.awaitingID)+len(a.markers.asked)+len(a.markers.checks) > 0
-}
+// replyTimeout is how long the coordinator waits for the metadata actor.
+const replyTimeout = replyChecks * time.Second
 
-// onOverdue ends the waits for replies that may never come, because their sender hangs or was replaced.
+// onOverdue sends markers again that another broker has not confirmed, because it may be stalled.
 func (a *Actor) onOverdue(c *kit.Context) {
-	a.proposals.CheckTimeouts(c, a.options.Replica.Core)
 	a.resumeLoad(c)
-	a.idAges = a.idAges.Next(maps.Keys(a.core.awaitingID))
-	for token, age := range kit.InOrder(a.idAges) {
-		if age >= replyChecks {
-			a.core.allocated(c.Now(), token, 0, false)
-		}
-	}
-	a.checkAges = a.checkAges.Next(maps.Keys(a.markers.checks))
-	for token, age := range kit.InOrder(a.checkAges) {
-		if age >= replyChecks {
-			delete(a.markers.checking, a.markers.checks[token].Topic)
-			delete(a.markers.checks, token)
-		}
-	}
-	a.markerAges = a.markerAges.Next(maps.Keys(a.markers.asked))
-	for token, age := range kit.InOrder(a.markerAges) {
-		if request := a.markers.asked[token]; request.isOverdue(age, a.options.Leader) {
+	for token, request := range kit.InOrder(a.markers.asked) {
+		request.age++
+		if a.markers.asked[token] = request; request.isOverdue(a.options.Leader) {
 			for _, item := range request.items {
 				item.timeouts++
 			}
@@ -48,7 +33,7 @@ func (a *Actor) onOverdue(c *kit.Context) {
 }
 
 // isOverdue reports whether a request is too old, or waits at a node that has lost one of its partitions.
-func (r markerRequest) isOverdue(age int, leader Leader) bool {
+func (r markerRequest) isOverdue(leader Leader) bool {
 	moved := func(item *pendingMarker) bool {
 		node, _, _ := leader(item.tp.Topic, item.tp.Partition)
 		return node != r.node
@@ -57,5 +42,5 @@ func (r markerRequest) isOverdue(age int, leader Leader) bool {
 	for _, item := range r.items {
 		timeouts = max(timeouts, item.timeouts)
 	}
-	return age >= replyChecks<<min(timeouts, maxDoublings) || age > 1 && slices.ContainsFunc(r.items, moved)
+	return r.age >= replyChecks<<min(timeouts, maxDoublings) || r.age > 1 && slices.ContainsFunc(r.items, moved)
 }

@@ -38,7 +38,7 @@ func (a *Actor) checkExists(c *kit.Context, tp transaction.TopicPartition) {
 	a.markers.last++
 	a.markers.checking[tp.Topic] = true
 	a.markers.checks[a.markers.last] = tp
-	a.options.Metadata.Tell(metadata.Submit{
+	metadata.Call(a.options.Metadata, replyTimeout, metadata.Submit{
 		Request: controller.CreatePartitions{
 			Topic: tp.Topic, Count: tp.Partition + 1, Assigned: true, ValidateOnly: true,
 		},
@@ -89,7 +89,7 @@ func (a *Actor) send(c *kit.Context) {
 }
 
 func (a *Actor) tell(c *kit.Context, token uint64, node int32, items []*pendingMarker) {
-	a.options.Brokers.Tell(interbroker.Ask{
+	interbroker.Call(a.options.Brokers, interbroker.Ask{
 		Node: node, Request: a.request(items), Timeout: markersTimeout, ReplyTo: c.Self(), Token: token,
 	})
 }

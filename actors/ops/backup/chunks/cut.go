@@ -72,7 +72,7 @@ func (l *Leader) askCoordinators(ctx context.Context, body any) (holders []coord
 	}
 	answers, replyTo := replies[coordinatorkit.Answered](len(listed.Coordinators))
 	for _, address := range listed.Coordinators {
-		address.Tell(coordinator.Ask{Body: body, ReplyTo: replyTo})
+		address.Call(replyTo, 0, func(to kit.Address) kit.Request { return coordinator.Ask{Body: body, ReplyTo: to} })
 	}
 	for range listed.Coordinators {
 		select {
@@ -186,7 +186,7 @@ func (l *Leader) confirm(ctx context.Context, samples []Confirm) error {
 			return errNotLeader
 		}
 		confirm := group.Confirm{Term: uint64(s.Epoch)}
-		replica.Core.Tell(group.Propose{Request: confirm, ReplyTo: replyTo, Group: wal.GroupID(s.Group)})
+		group.Call(replica.Core, 0, group.Propose{Request: confirm, ReplyTo: replyTo, Group: wal.GroupID(s.Group)})
 	}
 	for range samples {
 		select {

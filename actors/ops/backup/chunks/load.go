@@ -143,7 +143,7 @@ func (a *appender) flush(ctx context.Context) (err error) {
 	answers := make(chan error, len(a.queued))
 	replyTo := kit.AddressFor("restore", func(message any) { answers <- message.(group.Proposed).Err })
 	for _, request := range a.queued {
-		a.replica.Core.Tell(group.Propose{Request: request, ReplyTo: replyTo, Group: a.replica.Group})
+		group.Call(a.replica.Core, 0, group.Propose{Request: request, ReplyTo: replyTo, Group: a.replica.Group})
 	}
 	for range a.queued {
 		select {

@@ -66,7 +66,7 @@ func (n *Node) submit(ctx context.Context, change any) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // A replaced actor does not answer.
 	defer cancel()
 	submitted, err := link.Await[metadata.Submitted](ctx, func(replyTo kit.Address) {
-		n.Env.Metadata.Tell(metadata.Submit{Request: change, IsStored: true, ReplyTo: replyTo})
+		metadata.Call(n.Env.Metadata, 0, metadata.Submit{Request: change, IsStored: true, ReplyTo: replyTo})
 	})
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func ask[T kmsg.Response](ctx context.Context, n *Node, broker int32, r kmsg.Req
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // A replaced actor does not answer.
 	defer cancel()
 	answered, err := link.Await[interbroker.Answered](ctx, func(replyTo kit.Address) {
-		n.Env.Brokers.Tell(interbroker.Ask{Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo})
+		interbroker.Call(n.Env.Brokers, interbroker.Ask{Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo})
 	})
 	if err == nil {
 		err = answered.Err

@@ -43,7 +43,7 @@ type Options struct {
 // Changed says that the image, the controller or a local leadership may have changed.
 type Changed struct{}
 
-// tick makes up for lost messages, and renews the source's leaders.
+// tick assigns the partitions again, and renews the source's leaders.
 type tick struct{}
 
 // due begins a pass that was scheduled.

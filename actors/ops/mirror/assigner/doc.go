@@ -13,7 +13,7 @@
 //	sends     fetcher.Reassigned, syncer.Changed
 //
 // An assignment is a published value that is derived anew from the image, the replicas and the source's
-// metadata. So a lost message only delays it until the next periodic pass.
+// metadata.
 //
 // The package is imported by actors/ops/mirror. This package is not part of the supported API.
 package assigner

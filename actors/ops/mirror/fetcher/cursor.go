@@ -96,7 +96,7 @@ func (a *Actor) propose(c *kit.Context, p *cursor, request any, end protocol.Off
 	p.lane.uncommitted += bytes
 	timeout := commitTimeout + time.Duration(p.lane.uncommitted/leastCommitRate)*time.Second
 	a.proposals.Add(a.token, proposal{p, p.run, end, bytes}, c.Now().Add(timeout))
-	p.Replica.Core.Tell(group.Propose{
+	group.Call(p.Replica.Core, 0, group.Propose{
 		Request: request, ReplyTo: c.Self(), Token: a.token, Group: p.Replica.Group,
 	})
 }

@@ -34,5 +34,5 @@ type Outdated struct{}
 // wake ends backoffs, and pauses for the bandwidth limit.
 type wake struct{}
 
-// tick makes up for lost messages, and records which compacted partitions are current.
+// tick repeats the steps that have failed, and records which compacted partitions are current.
 type tick struct{}

@@ -129,7 +129,7 @@ func (a *Actor) respond(response any, err error) {
 }
 
 func (a *Actor) interrupt() {
-	a.respond(nil, fmt.Errorf("the request was interrupted, and may be repeated: %w", kit.ErrStopped))
+	a.respond(nil, fmt.Errorf("the request was interrupted, and may be repeated: %w", kit.ErrOutcomeUnknown))
 }
 
 // callOthers returns the step that makes a call to all other nodes, and gives take each outcome.

@@ -35,7 +35,7 @@ type Local struct{ *request.Env }
 func (l Local) Submit(change any) steps.Step {
 	return func(c *kit.Context, done steps.Done) {
 		steps.Ask(c, localTimeout+replyMargin, func(replyTo kit.Address) {
-			l.Metadata.Tell(metadata.Submit{Request: change, IsStored: true, Timeout: localTimeout, ReplyTo: replyTo})
+			metadata.Call(l.Metadata, 0, metadata.Submit{Request: change, IsStored: true, Timeout: localTimeout, ReplyTo: replyTo})
 		}, func(c *kit.Context, submitted metadata.Submitted, err error) { done(c, cmp.Or(err, submitted.Err)) })
 	}
 }
@@ -43,7 +43,7 @@ func (l Local) Submit(change any) steps.Step {
 // AwaitPeers is the step after which all healthy nodes have the changes that this node has. It never fails.
 func (l Local) AwaitPeers(c *kit.Context, done steps.Done) {
 	steps.Ask(c, metadata.AwaitTimeout+replyMargin, func(replyTo kit.Address) {
-		l.Metadata.Tell(metadata.AwaitPeers{ReplyTo: replyTo})
+		l.Metadata.Call(replyTo, 0, func(to kit.Address) kit.Request { return metadata.AwaitPeers{ReplyTo: to} })
 	}, func(c *kit.Context, _ metadata.PeersAwaited, _ error) { done(c, nil) })
 }
 
@@ -133,7 +133,7 @@ func AskBroker[R kmsg.Response](c *kit.Context, l Local, node int32, request kms
 	}
 	const timeout = interbroker.AttemptTimeout
 	steps.Ask(c, timeout+replyMargin, func(replyTo kit.Address) {
-		l.Brokers.Tell(interbroker.Ask{Node: node, Request: request, Timeout: timeout, ReplyTo: replyTo})
+		interbroker.Call(l.Brokers, interbroker.Ask{Node: node, Request: request, Timeout: timeout, ReplyTo: replyTo})
 	}, func(c *kit.Context, answered interbroker.Answered, err error) {
 		response, _ := answered.Response.(R)
 		if err = cmp.Or(err, answered.Err); err != nil {

@@ -3,7 +3,6 @@ package steps
 import (
 	"cmp"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
@@ -86,45 +85,24 @@ func Catch(step Step, handle func(error) error) Step {
 	}
 }
 
-// recheckInterval is how long a reply is late if the message that announces it is lost.
-const recheckInterval = 2 * time.Second
-
 // Await starts a request whose reply any goroutine may give, and calls then in a later turn: with the reply,
 // or with ErrTimeout.
 func Await[R any](c *kit.Context, timeout time.Duration, start func(reply func(R, error)),
 	then func(*kit.Context, R, error),
 ) {
-	type outcome struct {
-		result R
-		err    error
-	}
-	var first atomic.Pointer[outcome]
 	var timer kit.Timer
 	self, answered := c.Self(), false
-	resume := kafkaclient.Continuation(func(c *kit.Context) {
-		if found := first.Load(); found != nil && !answered {
-			answered = true
-			timer.Stop()
-			then(c, found.result, found.err)
+	resume := func(result R, err error) kafkaclient.Continuation {
+		return func(c *kit.Context) {
+			if !answered {
+				answered = true
+				timer.Stop()
+				then(c, result, err)
+			}
 		}
-	})
-	var wait func(*kit.Context)
-	wait = func(c *kit.Context) {
-		pause := min(timeout, recheckInterval)
-		timer = c.After(pause, kafkaclient.Continuation(func(c *kit.Context) {
-			if timeout -= pause; timeout <= 0 {
-				first.CompareAndSwap(nil, &outcome{err: ErrTimeout})
-			}
-			if resume(c); !answered {
-				wait(c)
-			}
-		}))
 	}
-	wait(c)
-	start(func(result R, err error) {
-		first.CompareAndSwap(nil, &outcome{result, err})
-		self.Tell(resume)
-	})
+	timer = c.After(timeout, resume(*new(R), ErrTimeout))
+	start(func(result R, err error) { self.Tell(resume(result, err)) })
 }
 
 // Ask is Await for a message to an actor that replies with an R.

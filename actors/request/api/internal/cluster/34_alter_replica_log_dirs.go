@@ -44,7 +44,7 @@ type logDirAlteration struct {
 func (l *logDirAlteration) Start(q *call.Questions) {
 	l.wanted = wantedLogDirs(l.request)
 	if moves := l.Env.Moves; l.refused == protocol.None && moves != nil && len(l.wanted) > 0 {
-		q.Ask(l.Env.Partitions, func(replyTo kit.Address, token uint64) any {
+		q.Ask(l.Env.Partitions, func(replyTo kit.Address, token uint64) kit.Request {
 			return replicamanager.AlterLogDirs{Replicas: l.wanted, ReplyTo: replyTo, Token: token}
 		})
 		return

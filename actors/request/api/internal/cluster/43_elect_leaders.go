@@ -170,7 +170,7 @@ func (e *elections) Start(q *call.Questions) {
 			continue
 		}
 		item.err = common.ErrTimedOut
-		token := q.Ask(e.Env.Partitions, func(replyTo kit.Address, token uint64) any {
+		token := q.Ask(e.Env.Partitions, func(replyTo kit.Address, token uint64) kit.Request {
 			ask := item.ask
 			ask.ReplyTo, ask.Token = replyTo, token
 			return ask

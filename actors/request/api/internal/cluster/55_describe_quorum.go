@@ -52,7 +52,7 @@ func (d *quorumDescription) Start(q *call.Questions) {
 	if !d.named() {
 		return
 	}
-	q.Ask(d.env.Metadata, func(replyTo kit.Address, token uint64) any {
+	q.Ask(d.env.Metadata, func(replyTo kit.Address, token uint64) kit.Request {
 		return metadata.DescribeQuorum{ReplyTo: replyTo, Token: token}
 	})
 }

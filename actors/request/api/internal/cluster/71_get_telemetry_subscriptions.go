@@ -15,7 +15,7 @@ import (
 // A client asks which metrics it should push, and how often. As in Kafka, this needs no permission.
 func GetTelemetrySubscriptions(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.GetTelemetrySubscriptionsRequest)
-	return &telemetryTask{env: env, ask: func(replyTo kit.Address, token uint64) any {
+	return &telemetryTask{env: env, ask: func(replyTo kit.Address, token uint64) kit.Request {
 		return telemetry.Subscribe{
 			Instance: body.ClientInstanceID, Client: telemetryClient(client), ReplyTo: replyTo, Token: token,
 		}

@@ -17,7 +17,7 @@ import (
 // A client pushes the metrics of its subscription. Package telemetry validates and processes them.
 func PushTelemetry(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.PushTelemetryRequest)
-	return &telemetryTask{env: env, ask: func(replyTo kit.Address, token uint64) any {
+	return &telemetryTask{env: env, ask: func(replyTo kit.Address, token uint64) kit.Request {
 		return telemetry.Push{
 			Instance: body.ClientInstanceID, Client: telemetryClient(client), Subscription: body.SubscriptionID,
 			Last: body.Terminating, Codec: body.CompressionType, Metrics: body.Metrics, ReplyTo: replyTo, Token: token,
@@ -36,7 +36,7 @@ func PushTelemetry(env *request.Env, client request.Client, r *protocol.Request)
 // telemetryTask is the task of a request that the actor "telemetry" answers.
 type telemetryTask struct {
 	env     *request.Env
-	ask     func(replyTo kit.Address, token uint64) any
+	ask     func(replyTo kit.Address, token uint64) kit.Request
 	respond func(reply any) kmsg.Response // nil stands for no reply in time
 	reply   any
 }

@@ -37,7 +37,9 @@ type cutTask struct {
 // Start implements call.Task.
 func (t *cutTask) Start(q *call.Questions) {
 	if !t.to.IsZero() {
-		t.to.Tell(cuts.Take{Request: t.request, ReplyTo: q.Expect()})
+		q.Ask(t.to, func(replyTo kit.Address, _ uint64) kit.Request {
+			return cuts.Take{Request: t.request, ReplyTo: replyTo}
+		})
 	}
 }
 

@@ -76,7 +76,7 @@ func (c *ChangeTask) Start(q *call.Questions) {
 			item.Err, item.Done = errStalled, true
 			continue
 		}
-		token := q.Ask(c.Env.Metadata, func(replyTo kit.Address, token uint64) any {
+		token := q.Ask(c.Env.Metadata, func(replyTo kit.Address, token uint64) kit.Request {
 			return metadata.Submit{Request: item.Request, Timeout: c.Timeout, ReplyTo: replyTo, Token: token}
 		})
 		c.byToken[token] = i
@@ -92,7 +92,7 @@ func (c *ChangeTask) Answer(q *call.Questions, reply any) {
 	}
 	if q.Open() == 0 && c.changed {
 		c.changed = false
-		q.Ask(c.Env.Metadata, func(replyTo kit.Address, token uint64) any {
+		q.Ask(c.Env.Metadata, func(replyTo kit.Address, token uint64) kit.Request {
 			return metadata.AwaitPeers{ReplyTo: replyTo, Token: token}
 		})
 		c.awaitLeaders(q)
@@ -129,7 +129,7 @@ func (c *ChangeTask) awaitLeaders(q *call.Questions) {
 	if len(created) == 0 {
 		return
 	}
-	q.Ask(c.Env.Partitions, func(replyTo kit.Address, token uint64) any {
+	q.Ask(c.Env.Partitions, func(replyTo kit.Address, token uint64) kit.Request {
 		return replicamanager.AwaitLeaders{Topics: created, Last: last, ReplyTo: replyTo, Token: token}
 	})
 }

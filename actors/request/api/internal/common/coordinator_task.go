@@ -74,7 +74,6 @@ type CoordinatorTask struct {
 	Tell    func(one *CoordinatorCall, replyTo kit.Address, token uint64)
 	Respond func(items []CoordinatorCall) kmsg.Response
 	Timeout time.Duration
-	replies request.Replies
 }
 
 var _ call.Ordered = (*CoordinatorTask)(nil)
@@ -93,8 +92,8 @@ func NewGroupsTask(env *request.Env, client request.Client) *CoordinatorTask {
 			if _, is := one.Body.(*kmsg.ConsumerGroupHeartbeatRequest); is {
 				who.Access = TopicAccess{Env: env, Client: client}
 			}
-			env.Groups.Tell(groupactor.Ask{
-				Group: one.Key, Body: one.Body, Client: who, ReplyTo: replyTo, Token: token,
+			env.Groups.Call(replyTo, 0, func(to kit.Address) kit.Request {
+				return groupactor.Ask{Group: one.Key, Body: one.Body, Client: who, ReplyTo: to, Token: token}
 			})
 		},
 	}
@@ -155,16 +154,16 @@ func (a *CoordinatorTask) Start(q *call.Questions) {
 			a.asked = append(a.asked, i)
 		}
 	}
-	q.Sent(len(a.asked), &a.replies)
+	q.Sent(len(a.asked))
 }
 
 // Send implements call.Ordered. The calls get consecutive tokens, starting at 1.
 func (a *CoordinatorTask) Send(replyTo kit.Address) {
-	token, counted := uint64(0), a.replies.Address(replyTo)
+	token := uint64(0)
 	for i := range a.Items {
 		if one := &a.Items[i]; one.Body != nil {
 			token++
-			a.Tell(one, call.Once(counted), token)
+			a.Tell(one, replyTo, token)
 		}
 	}
 }

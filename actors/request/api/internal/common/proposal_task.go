@@ -44,7 +44,7 @@ func (p *ProposalTask) Start(q *call.Questions) {
 			continue
 		}
 		item.Code = protocol.RequestTimedOut
-		token := q.Ask(item.Replica.Core, func(replyTo kit.Address, token uint64) any {
+		token := q.Ask(item.Replica.Core, func(replyTo kit.Address, token uint64) kit.Request {
 			return group.Propose{Request: item.Request, ReplyTo: replyTo, Token: token}
 		})
 		p.byToken[token] = i

@@ -54,7 +54,7 @@ func (v ClusterView) CheckLeader(replica *partition.Replica, epoch protocol.Lead
 func codeOfProposal(err error) protocol.Code {
 	var notLeader group.ErrNotLeader
 	switch {
-	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrStopped):
+	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), kit.IsGone(err):
 		return protocol.NotLeaderOrFollower
 	case errors.Is(err, group.ErrBusy):
 		return protocol.NotEnoughReplicas

@@ -47,7 +47,7 @@ type groupList struct {
 
 // Start implements call.Task.
 func (l *groupList) Start(q *call.Questions) {
-	q.Ask(l.env.Groups, func(replyTo kit.Address, token uint64) any {
+	q.Ask(l.env.Groups, func(replyTo kit.Address, token uint64) kit.Request {
 		return coordinatorkit.List{ReplyTo: replyTo, Token: token}
 	})
 }
@@ -61,7 +61,7 @@ func (l *groupList) Answer(q *call.Questions, reply any) {
 		}
 		l.code, l.missing, l.groups = protocol.None, len(m.Coordinators), map[uint64][]*groupactor.Summary{}
 		for _, one := range m.Coordinators {
-			q.Ask(one, func(replyTo kit.Address, token uint64) any {
+			q.Ask(one, func(replyTo kit.Address, token uint64) kit.Request {
 				return coordinator.List{ReplyTo: replyTo, Token: token}
 			})
 		}

@@ -73,7 +73,7 @@ func (r *offsetFetchRelay) relay(q *call.Questions) {
 		return
 	}
 	timeout := min(max(r.until.Sub(r.env.Now()), relayBackoff), interbroker.AttemptTimeout)
-	q.Ask(r.env.Brokers, func(replyTo kit.Address, token uint64) any {
+	q.Ask(r.env.Brokers, func(replyTo kit.Address, token uint64) kit.Request {
 		return interbroker.Ask{Node: node, Request: r.request(), Timeout: timeout, ReplyTo: replyTo, Token: token}
 	})
 }

@@ -68,7 +68,7 @@ func (s *shareOffsets) Start(q *call.Questions) {
 		}
 		if one.Body != nil {
 			one.Code = protocol.CoordinatorNotAvailable
-			token := q.Ask(s.env.Groups, func(replyTo kit.Address, token uint64) any {
+			token := q.Ask(s.env.Groups, func(replyTo kit.Address, token uint64) kit.Request {
 				return groupactor.Ask{Group: one.Key, Body: one.Body, ReplyTo: replyTo, Token: token}
 			})
 			s.asked[token] = i
@@ -155,7 +155,7 @@ func (s *shareOffsets) askLeaders(q *call.Questions, group int) {
 	}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		for _, r := range []kmsg.Request{byNode[node].state, byNode[node].ends} {
-			token := q.Ask(s.env.Brokers, func(replyTo kit.Address, token uint64) any {
+			token := q.Ask(s.env.Brokers, func(replyTo kit.Address, token uint64) kit.Request {
 				return interbroker.Ask{
 					Node: node, Request: r, Timeout: s.env.Settings.RequestTimeout, ReplyTo: replyTo, Token: token,
 				}

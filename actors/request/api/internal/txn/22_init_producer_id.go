@@ -92,7 +92,7 @@ type producerIDTask struct {
 
 // Start implements call.Task.
 func (p *producerIDTask) Start(q *call.Questions) {
-	q.Ask(p.env.Metadata, func(replyTo kit.Address, token uint64) any {
+	q.Ask(p.env.Metadata, func(replyTo kit.Address, token uint64) kit.Request {
 		return metadata.AllocateProducerID{ReplyTo: replyTo, Token: token}
 	})
 }

@@ -151,7 +151,7 @@ func (t *transactionalCommit) verify(q *call.Questions, replica *partition.Repli
 	verifyRequest.Version = 5
 	verifyRequest.Transactions = append(verifyRequest.Transactions, transaction)
 	t.code = protocol.CoordinatorLoadInProgress // until the reply comes, as for a timeout in Kafka
-	q.Ask(t.Env.Brokers, func(replyTo kit.Address, token uint64) any {
+	q.Ask(t.Env.Brokers, func(replyTo kit.Address, token uint64) kit.Request {
 		return interbroker.Ask{
 			Node: node, Request: verifyRequest, ReplyTo: replyTo, Token: token,
 			Timeout: min(t.timeout, interbroker.AttemptTimeout),
@@ -174,7 +174,7 @@ func coordinatorOf(view common.ClusterView, id string) (int32, bool) {
 // ask sends the offset commit to the group coordinator.
 func (t *transactionalCommit) ask(q *call.Questions) {
 	t.code = protocol.CoordinatorNotAvailable // until the reply comes
-	q.Ask(t.Env.Groups, func(replyTo kit.Address, token uint64) any {
+	q.Ask(t.Env.Groups, func(replyTo kit.Address, token uint64) kit.Request {
 		return groupactor.Ask{
 			Group: t.request.Group, Body: t.commit, ReplyTo: replyTo, Token: token,
 			Client: classic.Client{ID: t.client.ID, Host: "/" + t.client.Host},

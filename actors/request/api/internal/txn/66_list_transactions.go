@@ -108,7 +108,7 @@ type transactionList struct {
 
 // Start implements call.Task.
 func (l *transactionList) Start(q *call.Questions) {
-	q.Ask(l.env.Transactions, func(replyTo kit.Address, token uint64) any {
+	q.Ask(l.env.Transactions, func(replyTo kit.Address, token uint64) kit.Request {
 		return coordinatorkit.List{ReplyTo: replyTo, Token: token}
 	})
 }
@@ -122,7 +122,7 @@ func (l *transactionList) Answer(q *call.Questions, reply any) {
 		}
 		l.code, l.missing = protocol.None, len(m.Coordinators)
 		for _, one := range m.Coordinators {
-			q.Ask(one, func(replyTo kit.Address, token uint64) any {
+			q.Ask(one, func(replyTo kit.Address, token uint64) kit.Request {
 				return coordinator.List{Keep: l.keep, ReplyTo: replyTo, Token: token}
 			})
 		}

@@ -27,8 +27,8 @@ func newTransactionsTask(env *request.Env, client request.Client) *common.Coordi
 				replyTo.Tell(coordinatorkit.Answered{Token: token, Code: protocol.NotCoordinator})
 				return
 			}
-			env.Transactions.Tell(coordinator.Ask{
-				ID: one.Key, Body: one.Body, From: from, ReplyTo: replyTo, Token: token,
+			env.Transactions.Call(replyTo, 0, func(to kit.Address) kit.Request {
+				return coordinator.Ask{ID: one.Key, Body: one.Body, From: from, ReplyTo: to, Token: token}
 			})
 		},
 	}

@@ -4,18 +4,14 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/request"
 )
 
-var errFailed = fmt.Errorf("request failed: %w", kit.ErrStopped)
+var errFailed = fmt.Errorf("request failed: %w", kit.ErrOutcomeUnknown)
 
 // add opens the request with the number a.last.
-func (a *Actor) add(c *kit.Context, p *pending) {
+func (a *Actor) add(p *pending) {
 	a.open[a.last], p.budget = p, a.options.Budget
 	a.holdings.Add(&p.holding, p)
-	if a.checks == nil {
-		a.checks = c.Every(request.CheckInterval, request.Check{})
-	}
 }
 
 // Free implements holdings.Resource. It ends a request whose local actor has been replaced.
@@ -29,19 +25,6 @@ func (p *pending) refuse(err error) {
 		p.request.Refuse(err)
 	} else {
 		p.produce.Refuse(err)
-	}
-}
-
-// onCheck inquires about the requests that have been open since the last check.
-func (a *Actor) onCheck(c *kit.Context) {
-	for number, p := range kit.InOrder(a.open) {
-		if number <= a.checked && !p.child.IsZero() {
-			p.child.Tell(request.Inquiry{Slot: number, ReplyTo: c.Self()})
-		}
-	}
-	if a.checked = a.last; len(a.open) == 0 {
-		a.checks.Stop()
-		a.checks = nil
 	}
 }
 

@@ -13,28 +13,20 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-func TestCommitsGoOnAfterALostMessage(t *testing.T) {
-	for _, lost := range [][]string{
-		{"coordinatorkit.ReadOn"}, {"groupactor.Write"}, {"groupactor.Written"},
-		{"groupactor.Written", "coordinator.heal"},
-	} {
+func TestACommitIsAnsweredAtOnceWhenItsGroupOrCoordinatorFails(t *testing.T) {
+	for _, message := range []string{"groupactor.Write", "groupactor.Written"} {
 		synctest.Test(t, func(t *testing.T) {
-			s, struck := newStage(t), make(chan kit.Struck, len(lost))
-			faults := &kit.Faults{OnStruck: func(fault kit.Struck) { struck <- fault }}
-			for _, message := range lost {
-				if _, err := faults.Add(kit.Fault{Path: "**", Message: message, Do: kit.Drop}); err != nil {
-					t.Fatal(err)
-				}
-			}
+			s, faults := newStage(t), new(kit.Faults)
 			system := kit.NewSystem(kit.SystemConfig{Name: "beside", Faults: faults})
 			t.Cleanup(system.Shutdown)
-			coordinator, began := s.coordinatorIn(system), time.Now()
-			for s.commit(coordinator, 7) == protocol.NotCoordinator && time.Since(began) < time.Minute {
-				<-time.After(100 * time.Millisecond)
+			coordinator := s.coordinatorIn(system)
+			s.commit(coordinator, 6)
+			if _, err := faults.Add(kit.Fault{Path: "**", Message: message, Do: kit.Drop}); err != nil {
+				t.Fatal(err)
 			}
-			offset := s.committed(coordinator)
-			if took := time.Since(began); offset != 7 || took > 3*time.Second || len(struck) != len(lost) {
-				t.Errorf("%v: got offset %d after %v and %d losses", lost, offset, took, len(struck))
+			began := time.Now()
+			if code := s.commit(coordinator, 7); code != protocol.NotCoordinator || time.Since(began) > 0 {
+				t.Errorf("%s: got %v after %v", message, code, time.Since(began))
 			}
 		})
 	}
@@ -58,15 +50,4 @@ func TestHeartbeatIsRefusedIfItsCheckHasBecomeStale(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestRefusedForgetIsRepeatedOnce(t *testing.T) {
-	deliveries := 0
-	groupactor.Forget{}.SendTo(kit.AddressFor("group", func(m any) {
-		deliveries++
-		m.(kit.Request).Refuse(kit.ErrStopped)
-	}))
-	if deliveries != 2 {
-		t.Errorf("got %d deliveries, want 2", deliveries)
-	}
 }

@@ -29,7 +29,7 @@ func serveWithFaults(t *testing.T, faults ...kit.Fault) *server {
 	return s
 }
 
-func TestAHangOrALostMessageEndsARequestWithinSeconds(t *testing.T) {
+func TestAHangOrAFailureEndsARequestWithinSeconds(t *testing.T) {
 	var produce kmsg.Request // Its timestamp has to be one of the virtual time.
 	synctest.Test(t, func(*testing.T) { produce = produceOf(9, -1, "orders", 0, batchOf("v")) })
 	poll, shortPoll := fetchOf(12, "orders", 0, 0), fetchOf(12, "orders", 0, 0)
