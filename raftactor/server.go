@@ -67,5 +67,7 @@ func (h *host) requestSnapshot(id wal.GroupID, have []byte, replyTo kit.Address)
 		replyTo.Tell(applier.SnapshotOpened{Err: fmt.Errorf("group %d does not run on this node", id)})
 		return
 	}
-	core.Call(replyTo, 0, func(to kit.Address) kit.Request { return applier.OpenSnapshot{Have: have, ReplyTo: to} })
+	core.Call(replyTo, 0, func(to kit.Address) kit.Request {
+		return applier.OpenSnapshot{Have: have, ReplyTo: to}
+	})
 }

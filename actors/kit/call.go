@@ -57,14 +57,22 @@ func (c *Call) send(to Address, timeout time.Duration, request Request, message 
 	if owner != nil && timeout > 0 {
 		c.deadline = owner.system.steadyClock().Now().Add(timeout)
 	}
-	if receiver != nil && receiver.mailbox.postCall(c, request, message) {
-		return
-	}
-	if receiver == nil && !c.deadline.IsZero() {
-		owner.mailbox.postCall(c, request, nil)
-	}
-	if _, refuses := message.(Request); !to.tell(message) && !refuses {
-		request.Refuse(refusedError{who: to.ID()})
+	named, isNamed := to.to.(namedActor)
+	switch {
+	case receiver != nil:
+		if !receiver.mailbox.postCall(c, request, message) {
+			receiver.undelivered(request)
+		}
+	case isNamed: // Tell would look the name up again, and might find an actor that then does not own the call.
+		system := named.system()
+		system.undelivered(system.metrics.kind(named.name), named.path(), request)
+	default:
+		if !c.deadline.IsZero() {
+			owner.mailbox.postCall(c, request, nil)
+		}
+		if _, refuses := message.(Request); !to.tell(message) && !refuses {
+			request.Refuse(refusedError{who: to.ID()})
+		}
 	}
 }
 

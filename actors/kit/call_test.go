@@ -14,17 +14,17 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 )
 
-// errand is a request that tells each of its receivers what to do with it.
-type errand struct {
-	steps   []errandStep
+// task is a request that tells each of its receivers what to do with it.
+type task struct {
+	steps   []taskStep
 	replyTo kit.Address
 	id      int
 }
 
-type errandStep int
+type taskStep int
 
 const (
-	answer errandStep = iota
+	answer taskStep = iota
 	answerTwice
 	answerAndPanic
 	keep
@@ -33,15 +33,15 @@ const (
 	keepAndPanic
 	hangAndAnswer
 	keepAndStop
-	errandSteps
+	taskSteps
 )
 
-type errandDone struct {
+type taskDone struct {
 	id  int
 	err error
 }
 
-func (e errand) Refuse(err error) { e.replyTo.Tell(errandDone{e.id, err}) }
+func (e task) Refuse(err error) { e.replyTo.Tell(taskDone{e.id, err}) }
 
 // office has workers that fail in every way, and a parent that rebuilds them.
 type office struct {
@@ -51,7 +51,7 @@ type office struct {
 	outcomes map[int][]error
 }
 
-const workers, errandHang = 4, time.Second
+const workers, taskHang = 4, time.Second
 
 func (o *office) note(set map[int]bool, id int) {
 	o.mu.Lock()
@@ -59,19 +59,19 @@ func (o *office) note(set map[int]bool, id int) {
 	set[id] = true
 }
 
-func (o *office) handle(c *kit.Context, e errand) {
+func (o *office) handle(c *kit.Context, e task) {
 	o.note(o.seen, e.id)
 	step := e.steps[0]
 	switch e.steps = e.steps[1:]; step {
 	case answer, answerTwice, answerAndPanic:
 		o.note(o.answered, e.id)
-		if e.replyTo.Tell(errandDone{id: e.id}); step == answerTwice {
+		if e.replyTo.Tell(taskDone{id: e.id}); step == answerTwice {
 			e.Refuse(errors.New("a second answer"))
 		}
 	case forward, forwardAndPanic:
 		c.Parent().Child(fmt.Sprint("worker-", (e.id+len(e.steps))%workers)).Forward(e, e.replyTo)
 	case hangAndAnswer:
-		time.Sleep(3 * errandHang)
+		time.Sleep(3 * taskHang)
 		e.Refuse(errors.New("an answer of a fenced actor"))
 	case keepAndStop:
 		c.Stop(c.Self())
@@ -85,11 +85,11 @@ func (o *office) spawn(c *kit.Context, name string) {
 	worker := kit.Spec{Hang: kit.HangPolicy{Then: kit.Replace}, New: func() kit.Actor {
 		return kit.Func(func(c *kit.Context) {
 			switch m := c.Message().(type) {
-			case errand:
+			case task:
 				o.handle(c, m)
 			case kit.Batch:
 				for one := range m.All() {
-					o.handle(c, one.(errand))
+					o.handle(c, one.(task))
 				}
 			}
 		})
@@ -115,33 +115,33 @@ func (o *office) Receive(c *kit.Context) {
 }
 
 func TestEachCallHasExactlyOneOutcome(t *testing.T) {
-	const errands = 60
+	const tasks = 60
 	for seed := range uint64(300) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			o := &office{seen: map[int]bool{}, answered: map[int]bool{}, outcomes: map[int][]error{}}
-			system := kit.NewSystem(kit.SystemConfig{HangAfter: errandHang})
+			system := kit.NewSystem(kit.SystemConfig{HangAfter: taskHang})
 			parent := system.Spawn("office", kit.Spec{New: func() kit.Actor { return o }})
 			caller := kit.AddressFor("caller", func(message any) {
 				o.mu.Lock()
 				defer o.mu.Unlock()
-				done := message.(errandDone)
+				done := message.(taskDone)
 				o.outcomes[done.id] = append(o.outcomes[done.id], done.err)
 			})
-			for id := range errands {
-				e := errand{id: id}
+			for id := range tasks {
+				e := task{id: id}
 				for range 3 {
-					e.steps = append(e.steps, max(errandStep(random.IntN(int(errandSteps)+4))-4, answer))
+					e.steps = append(e.steps, max(taskStep(random.IntN(int(taskSteps)+4))-4, answer))
 				}
 				e.steps = append(e.steps, answer)
-				timeout := time.Duration(random.IntN(3)) * errandHang
+				timeout := time.Duration(random.IntN(3)) * taskHang
 				parent.Child(fmt.Sprint("worker-", random.IntN(workers))).Call(caller, timeout,
 					func(replyTo kit.Address) kit.Request { e.replyTo = replyTo; return e })
 				time.Sleep(time.Duration(max(random.IntN(1000)-600, 0)) * time.Millisecond)
 			}
-			time.Sleep(errands * 3 * errandHang)
+			time.Sleep(tasks * 3 * taskHang)
 			system.Shutdown()
-			for id := range errands {
+			for id := range tasks {
 				switch got := o.outcomes[id]; {
 				case len(got) != 1:
 					t.Errorf("seed %d: request %d has the outcomes %v", seed, id, got)
@@ -165,25 +165,25 @@ func keeper() kit.Spec {
 	})
 }
 
-func callErrand(to, caller kit.Address, id int, timeout time.Duration) (replyTo kit.Address) {
-	to.Call(caller, timeout, func(to kit.Address) kit.Request { replyTo = to; return errand{id: id, replyTo: to} })
+func callTask(to, caller kit.Address, id int, timeout time.Duration) (replyTo kit.Address) {
+	to.Call(caller, timeout, func(to kit.Address) kit.Request { replyTo = to; return task{id: id, replyTo: to} })
 	return replyTo
 }
 
 func TestAForwardedCallFailsWithItsNewOwnerOnly(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	caller, first, second := kittest.NewProbe(system, "caller"), system.Spawn("a", keeper()), system.Spawn("b", keeper())
-	replyTo := callErrand(first, caller.Address, 1, 0)
-	first.Tell(func() { second.Forward(errand{id: 1, replyTo: replyTo}, replyTo) })
+	replyTo := callTask(first, caller.Address, 1, 0)
+	first.Tell(func() { second.Forward(task{id: 1, replyTo: replyTo}, replyTo) })
 	first.Tell("fails")
 	caller.ExpectNone(t)
 	second.Tell("fails")
-	got := kittest.Expect[errandDone](t, caller, time.Second)
+	got := kittest.Expect[taskDone](t, caller, time.Second)
 	if !errors.Is(got.err, kit.ErrOutcomeUnknown) || errors.Is(got.err, kit.ErrStopped) {
 		t.Errorf("got %v, want only an unknown outcome", got.err)
 	}
-	callErrand(second, caller.Address, 2, 0)
-	if got := kittest.Expect[errandDone](t, caller, time.Second); !errors.Is(got.err, kit.ErrStopped) {
+	callTask(second, caller.Address, 2, 0)
+	if got := kittest.Expect[taskDone](t, caller, time.Second); !errors.Is(got.err, kit.ErrStopped) {
 		t.Errorf("got %v for a request that nobody has seen", got.err)
 	}
 }
@@ -192,7 +192,7 @@ func TestOneTimerServesTheDeadlinesOfAllCalls(t *testing.T) {
 	system, clock := kittest.NewInline(t)
 	caller, owner := kittest.NewProbe(system, "caller"), system.Spawn("owner", keeper())
 	for id, seconds := range []time.Duration{3, 1, 2, 4} {
-		if replyTo := callErrand(owner, caller.Address, id, seconds*time.Second); id == 2 {
+		if replyTo := callTask(owner, caller.Address, id, seconds*time.Second); id == 2 {
 			replyTo.CancelCall()
 		}
 	}
@@ -202,7 +202,7 @@ func TestOneTimerServesTheDeadlinesOfAllCalls(t *testing.T) {
 		}
 		caller.ExpectNone(t)
 		if clock.Advance(1); want >= 0 {
-			got := kittest.Expect[errandDone](t, caller, time.Second)
+			got := kittest.Expect[taskDone](t, caller, time.Second)
 			if got.id != want || !errors.Is(got.err, context.DeadlineExceeded) {
 				t.Errorf("second %d: got %+v, want the timeout of request %d", second+1, got, want)
 			}
@@ -220,7 +220,7 @@ func (f heldFile) Discard() { *f.closed++ }
 func TestALateReplyIsDiscarded(t *testing.T) {
 	system, clock := kittest.NewInline(t)
 	caller, closed := kittest.NewProbe(system, "caller"), 0
-	replyTo := callErrand(system.Spawn("owner", keeper()), caller.Address, 1, time.Second)
+	replyTo := callTask(system.Spawn("owner", keeper()), caller.Address, 1, time.Second)
 	clock.Advance(time.Second)
 	if replyTo.Tell(heldFile{&closed}); closed != 1 || len(caller.All()) != 1 {
 		t.Errorf("the file is closed %d times, or has reached the caller", closed)

@@ -41,8 +41,9 @@
 // actor that depends on another's state uses [Context.Follow].
 //
 // For example, a connection proposes a batch to a Raft core, which appends it and then hangs. The watchdog
-// replaces the core, and kit has the proposal refused. The write actor answers REQUEST_TIMED_OUT, the code for
-// an unknown outcome, in that moment. The producer sends the batch again, and the new core finds it in its log.
+// replaces the core, and kit has the proposal refused. The write actor answers REQUEST_TIMED_OUT, the code
+// for an unknown outcome, in that moment. The producer sends the batch again, and the new core finds it in
+// its log.
 //
 // # Hazards of the library and what kit does about them
 //

@@ -1,7 +1,6 @@
 package kit_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -31,7 +30,7 @@ func supervise(t *testing.T, child func(*supervised) kit.Spec, steps func(*super
 		s := &supervised{t: t, system: kit.NewSystem(kit.SystemConfig{HangAfter: hangAfter}), wake: make(chan struct{})}
 		defer s.system.Shutdown()
 		s.out = kit.AddressFor("out", func(message any) {
-			if m, is := message.(refused); is && errors.Is(m.err, kit.ErrStopped) {
+			if m, is := message.(refused); is && kit.IsGone(m.err) {
 				message = fmt.Sprint("refused ", m.token)
 			}
 			s.note(fmt.Sprint(message))

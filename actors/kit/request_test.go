@@ -34,7 +34,7 @@ func (y *tally) address() kit.Address {
 				y.open.Done()
 			}
 		case refused:
-			if y.refused[m.token].Add(1) == 1 && errors.Is(m.err, kit.ErrStopped) {
+			if y.refused[m.token].Add(1) == 1 && kit.IsGone(m.err) {
 				y.open.Done()
 			}
 		}

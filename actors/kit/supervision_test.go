@@ -31,8 +31,8 @@ func TestFailedChildIsStoppedAndItsParentTold(t *testing.T) {
 		t.Errorf("got %v, want the end of %v", ended, child)
 	}
 	got := kittest.Expect[refused](t, caller, kittest.Deadline)
-	if !errors.Is(got.err, kit.ErrStopped) || got.err.Error() != "actor probe/child failed" {
-		t.Errorf("got %v, want an ErrStopped that names the failure", got.err)
+	if !errors.Is(got.err, kit.ErrOutcomeUnknown) || got.err.Error() != "actor probe/child has ended before it answered: outcome unknown" {
+		t.Errorf("got %v, want an ErrOutcomeUnknown that names the failure", got.err)
 	}
 	sibling.Tell(request{token: 2, replyTo: caller.Address})
 	kittest.Expect[served](t, caller, kittest.Deadline)

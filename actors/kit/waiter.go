@@ -2,10 +2,10 @@ package kit
 
 import "time"
 
-// Waiter is an actor that waits for messages which other actors of its system owe it. If a bug withholds such a
-// message, all turns end and yet the work stands still. So a Waiter fails with a *HangError when it has waited
-// at one position for the limit of its HangPolicy. Time does not count while the system is behind with its
-// turns or the disk is slow, since the message may still come.
+// Waiter is an actor that waits for messages which other actors of its system owe it. If a bug withholds such
+// a message, all turns end and yet the work stands still. So a Waiter fails with a *HangError when it has
+// waited at one position for the limit of its HangPolicy. Time does not count while the system is behind with
+// its turns or the disk is slow, since the message may still come.
 //
 // A wait for anything outside the system, such as a peer, a client or a quorum, needs a deadline instead.
 type Waiter interface {

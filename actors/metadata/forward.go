@@ -144,8 +144,8 @@ const deposedWait = 2 * time.Second
 // deposed is the timer message that comes deposedWait after a term has begun.
 type deposed struct{ term uint64 }
 
-// onDeposed gives up the answers to the changes that were forwarded in earlier terms. It repeats a change that
-// cannot be made twice, and fails the others.
+// onDeposed gives up the answers to the changes that were forwarded in earlier terms. It repeats a change
+// that cannot be made twice, and fails the others.
 func (a *Actor) onDeposed(c *kit.Context, m deposed) {
 	for _, change := range a.proposals.open.Values() {
 		if change.forwardedIn == 0 || change.forwardedIn >= m.term {

@@ -11,7 +11,7 @@
 //	blocks    on disk, only while it deletes its directory or truncates the log of a former group
 //	receives  Wait, Unwait, advanced, SetMembers, Delete, group.LeaderChanged, group.MembersChanged,
 //	          raftactor.Started, raftactor.Described, raftactor.Offline, raftactor.Online, raftactor.Stopped,
-//	          missed, truncate
+//	          retry, truncate
 //	sends     Woken to waiters, Led and Deleted to the manager, raftactor.Start and Stop to the host,
 //	          group.Want and group.TellMembers to the group, CopyLed to the actor mirrors
 //

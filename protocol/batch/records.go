@@ -114,8 +114,9 @@ func (b Batch) RecordsInPlace(fn func(r *Record)) (int, error) {
 }
 
 // Unpack decompresses the records of a batch for a client library that decodes all of them at once. It also
-// returns the memory that they take then, if a decoded record takes recordBytes beside its contents. The error
-// says if that exceeds the budget. Records that are broken, or of an older format, are left to the library.
+// returns the memory that they take then, if a decoded record takes recordBytes beside its contents. The
+// error says if that exceeds the budget. Records that are broken, or of an older format, are left to the
+// library.
 func Unpack(codec Codec, data []byte, recordBytes int) (plain []byte, memory int, err error) {
 	if plain, err = Decompress(codec, data, MaxDecompressedBytes); err != nil {
 		return nil, 0, err

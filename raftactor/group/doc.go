@@ -20,7 +20,7 @@
 //	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers, RaiseTerm (anybody),
 //	          Step,
 //	          Commit, Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack,
-//	          Check, Repair (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier),
+//	          Repair (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier),
 //	          catchup.Done (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot
 //	          (host; these three are passed on to the applier)
 //	Sends     walactor.Load, walactor.Append (wal), applier.Apply, applier.Position

@@ -40,8 +40,8 @@ const MaxPinnedBytes = maxSilentBytes
 type Confirm struct{ Term uint64 }
 
 // Proposed answers Propose. Result is the result of Machine.Apply for the proposal, or the answer of the
-// Preparer. Err is ErrNotLeader, ErrBusy, ErrStillVoter, ErrLostLeadership, an error of kit, or the Preparer's
-// refusal. Only after ErrLostLeadership the outcome is unknown.
+// Preparer. Err is ErrNotLeader, ErrBusy, ErrStillVoter, ErrLostLeadership, an error of kit, or the
+// Preparer's refusal. Only after ErrLostLeadership the outcome is unknown.
 type Proposed = applier.Proposed
 
 // Refuse answers a Propose that reached no group: nothing happened.

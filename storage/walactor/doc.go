@@ -12,7 +12,7 @@
 //	Mailbox   batched: one turn takes all waiting messages
 //	Blocks    on disk
 //	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom, Erase (sorter),
-//	          Abandon (scrubber), synced (children), endDelay (groups), readOn, checkSyncs,
+//	          Abandon (scrubber), synced (children), endDelay (groups), readOn,
 //	          proveDurable, probeDisk (itself)
 //	Sends     Appended, Loaded, Pinned, Released, Erased (callers), Grown (subscribers), Failed (parent)
 //

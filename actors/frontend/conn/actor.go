@@ -277,8 +277,9 @@ func (a *Actor) onStarted(c *kit.Context) {
 	r := &reader{
 		socket: a.socket, to: c.Self(), credits: a.credits, stop: a.stop,
 		holdings: &a.holdings,
-		memory:   a.memoryOf(a.shared.Budget, a.shared.spare), large: a.memoryOf(a.shared.large, a.shared.largeSpare),
-		preAuth: a.memoryOf(a.shared.preAuth, a.shared.preAuthSpare), handshakes: a.shared.handshakes,
+		memory:   a.memoryOf(a.shared.Budget, a.shared.spare),
+		large:    a.memoryOf(a.shared.large, a.shared.largeSpare),
+		preAuth:  a.memoryOf(a.shared.preAuth, a.shared.preAuthSpare), handshakes: a.shared.handshakes,
 		settings: &a.settings, metrics: a.shared.Metrics, env: a.shared.Env, throttle: a.throttle, config: a.config,
 	}
 	a.reading = true

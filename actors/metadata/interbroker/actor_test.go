@@ -84,19 +84,19 @@ func (w *world) carry(m link.Call) {
 	if w.lost {
 		return
 	}
-	w.node[m.Node].Tell(link.Incoming{
-		From: 1, Service: m.Service, Timeout: m.Timeout, Body: m.Body, Token: 77,
-		ReplyTo: kit.AddressFor("session", func(message any) {
-			answer := message.(link.Answer)
-			if answer.Token != 77 {
-				panic("BUG: got an answer to another call")
-			}
-			err := answer.Err
-			if err != nil {
-				err = link.RemoteError{Text: err.Error()}
-			}
-			m.ReplyTo.Tell(link.Returned{Token: m.Token, Body: answer.Body, Err: err})
-		}),
+	session := kit.AddressFor("session", func(message any) {
+		answer := message.(link.Answer)
+		if answer.Token != 77 {
+			panic("BUG: got an answer to another call")
+		}
+		err := answer.Err
+		if err != nil {
+			err = link.RemoteError{Text: err.Error()}
+		}
+		m.ReplyTo.Tell(link.Returned{Token: m.Token, Body: answer.Body, Err: err})
+	})
+	w.node[m.Node].Call(session, 0, func(to kit.Address) kit.Request {
+		return link.Incoming{From: 1, Service: m.Service, Timeout: m.Timeout, Body: m.Body, Token: 77, ReplyTo: to}
 	})
 }
 

@@ -10,7 +10,7 @@
 //	loses     open requests, whose callers get an error and repeat them
 //	mailbox   one by one
 //	blocks    for an offer, while compaction records its progress; when it stops, until its goroutines end
-//	receives  Request, metadata.ImageChanged, partition.CopyLed, group.Proposed, link.Incoming, tick, scan,
+//	receives  Request, metadata.ImageChanged, partition.CopyLed, group.Proposed, link.Incoming, scan,
 //	          cuts.Take, cutTaskEnded
 //	sends     Responded; metadata.Subscribe; group.Propose with partition.ApproachCopy, group.RaiseTerm;
 //	          assigner.Changed; link.Answer; cuts.Response

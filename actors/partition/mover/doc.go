@@ -9,7 +9,7 @@
 //	loses     the copy
 //	mailbox   one by one
 //	blocks    on both disks, for one chunk or one flush; on one disk while it removes a directory
-//	receives  applier.SnapshotOpened, group.Transferred, walactor.Appended, step
+//	receives  applier.SnapshotOpened, group.Transferred, walactor.Appended, step, holdOver
 //	sends     applier.OpenSnapshot, group.Transfer (the Raft group), janitor.Wanted
 //
 // # A move

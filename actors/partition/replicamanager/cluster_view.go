@@ -48,7 +48,9 @@ func (v *clusterView) follow(m metadata.ImageChanged) (adopted, whole bool) {
 
 // submit sends a request to the controller. A timeout of 0 stands for the default of metadata.Submit.
 func (v *clusterView) submit(c *kit.Context, request any, timeout time.Duration, token uint64) {
-	metadata.Call(v.metadata, 0, metadata.Submit{Request: request, Timeout: timeout, ReplyTo: c.Self(), Token: token})
+	metadata.Call(v.metadata, 0, metadata.Submit{
+		Request: request, Timeout: timeout, ReplyTo: c.Self(), Token: token,
+	})
 }
 
 // registered reports whether the image knows this node with the data directory that it has.

@@ -9,7 +9,7 @@
 //	loses     nothing that other actors need
 //	mailbox   one by one
 //	blocks    on disk, if the task documents that
-//	receives  the replies to the queries of its task, expired, request.Abandon, Elapsed
+//	receives  the replies to the queries and timers of its task, expired, request.Abandon
 //	sends     the queries of its task; request.Done to the connection, exactly once
 //
 // The logic of the request is in its Task, a plain value that sends the queries and builds the response from

@@ -49,7 +49,9 @@ func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token ui
 	q.last++
 	q.open++
 	token := q.last
-	q.calls = append(q.calls, to.Call(q.self, 0, func(replyTo kit.Address) kit.Request { return build(replyTo, token) }))
+	q.calls = append(q.calls, to.Call(q.self, 0, func(replyTo kit.Address) kit.Request {
+		return build(replyTo, token)
+	}))
 	return token
 }
 

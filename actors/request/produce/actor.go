@@ -150,7 +150,9 @@ func (a *Actor) confirm(c *kit.Context, suspected partition.SuspectedDuplicate, 
 
 func (a *Actor) answer(c *kit.Context, m group.Proposed) {
 	if next := a.gather.Answer(m); next != nil {
-		group.Call(next.Core, a.gather.timeLeft(), group.Propose{Request: next.Request, ReplyTo: c.Self(), Token: m.Token})
+		group.Call(next.Core, a.gather.timeLeft(), group.Propose{
+			Request: next.Request, ReplyTo: c.Self(), Token: m.Token,
+		})
 		return
 	}
 	a.maybeFinish(c)
@@ -195,7 +197,8 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 			refused = refused[1:]
 			continue
 		}
-		g.expected[proposal.Token].call.Send(proposal.Replica.Core, actor, timeout, func(to kit.Address) kit.Request {
+		call := &g.expected[proposal.Token].call
+		call.Send(proposal.Replica.Core, actor, timeout, func(to kit.Address) kit.Request {
 			return group.Propose{
 				Request: proposal.request(), ReplyTo: to, Token: proposal.Token, Together: together,
 				PinsMuch: bytes > group.MaxPinnedBytes,

@@ -85,7 +85,8 @@ const firstHints = 10
 // Open returns how many partitions have no result yet.
 func (g *Gather) Open() int { return g.open }
 
-// timeLeft returns the timeout for a wait that begins now. It is positive, and no step of the clock extends it.
+// timeLeft returns the timeout for a wait that begins now. It is positive, and no step of the clock extends
+// it.
 func (g *Gather) timeLeft() time.Duration {
 	return max(g.timeout-max(g.hints.env.Now().Sub(g.began), 0), 1)
 }

@@ -107,7 +107,9 @@ func (p *pendingLosses) store(i *image.Image, actor kit.Address) {
 				p.remove(text)
 			}
 		})
-		metadata.Call(actor, 0, metadata.Submit{Request: controller.ReportLoss(text), Timeout: roundEvery, ReplyTo: replyTo})
+		metadata.Call(actor, 0, metadata.Submit{
+			Request: controller.ReportLoss(text), Timeout: roundEvery, ReplyTo: replyTo,
+		})
 	}
 }
 

@@ -72,7 +72,9 @@ func (l *Leader) askCoordinators(ctx context.Context, body any) (holders []coord
 	}
 	answers, replyTo := replies[coordinatorkit.Answered](len(listed.Coordinators))
 	for _, address := range listed.Coordinators {
-		address.Call(replyTo, 0, func(to kit.Address) kit.Request { return coordinator.Ask{Body: body, ReplyTo: to} })
+		address.Call(replyTo, 0, func(to kit.Address) kit.Request {
+			return coordinator.Ask{Body: body, ReplyTo: to}
+		})
 	}
 	for range listed.Coordinators {
 		select {

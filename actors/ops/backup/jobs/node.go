@@ -92,7 +92,9 @@ func ask[T kmsg.Response](ctx context.Context, n *Node, broker int32, r kmsg.Req
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // A replaced actor does not answer.
 	defer cancel()
 	answered, err := link.Await[interbroker.Answered](ctx, func(replyTo kit.Address) {
-		interbroker.Call(n.Env.Brokers, interbroker.Ask{Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo})
+		interbroker.Call(n.Env.Brokers, interbroker.Ask{
+			Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo,
+		})
 	})
 	if err == nil {
 		err = answered.Err

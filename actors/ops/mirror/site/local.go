@@ -35,7 +35,9 @@ type Local struct{ *request.Env }
 func (l Local) Submit(change any) steps.Step {
 	return func(c *kit.Context, done steps.Done) {
 		steps.Ask(c, localTimeout+replyMargin, func(replyTo kit.Address) {
-			metadata.Call(l.Metadata, 0, metadata.Submit{Request: change, IsStored: true, Timeout: localTimeout, ReplyTo: replyTo})
+			metadata.Call(l.Metadata, 0, metadata.Submit{
+				Request: change, IsStored: true, Timeout: localTimeout, ReplyTo: replyTo,
+			})
 		}, func(c *kit.Context, submitted metadata.Submitted, err error) { done(c, cmp.Or(err, submitted.Err)) })
 	}
 }
@@ -133,7 +135,9 @@ func AskBroker[R kmsg.Response](c *kit.Context, l Local, node int32, request kms
 	}
 	const timeout = interbroker.AttemptTimeout
 	steps.Ask(c, timeout+replyMargin, func(replyTo kit.Address) {
-		interbroker.Call(l.Brokers, interbroker.Ask{Node: node, Request: request, Timeout: timeout, ReplyTo: replyTo})
+		interbroker.Call(l.Brokers, interbroker.Ask{
+			Node: node, Request: request, Timeout: timeout, ReplyTo: replyTo,
+		})
 	}, func(c *kit.Context, answered interbroker.Answered, err error) {
 		response, _ := answered.Response.(R)
 		if err = cmp.Or(err, answered.Err); err != nil {
