@@ -17,6 +17,7 @@ type review struct{}
 
 // onReview follows the recovery of failed and damaged units, and tells the peers of their condition.
 func (h *host) onReview(c *kit.Context) {
+	h.startTicker(c) // A group may have been replaced before it sent Awake.
 	h.reviewDisks(c)
 	var damage map[wal.GroupID]Damage
 	if h.config.Damaged != nil {

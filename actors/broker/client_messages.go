@@ -46,8 +46,8 @@ type Send = producer.Send
 // This type is defined as producer.Sent:
 //
 //	// Sent is the reply to Send. If Err is nil, the record is stored once, at Offset of Partition.
-//	// Otherwise both are -1. If Err wraps ErrTimeout or kit.ErrOutcomeUnknown, the record may have been
-//	// stored all the same.
+//	// Otherwise both are -1. If Err wraps ErrTimeout or kit.ErrOutcomeUnknown, the record may have
+//	// been stored all the same.
 //	type Sent struct {
 //		Token uint64
 //		Partition int32

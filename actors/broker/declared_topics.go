@@ -152,7 +152,7 @@ func (t *topicCreation) submit(c *kit.Context) {
 		request.Configs[name] = &value
 	}
 	submit := metadata.Submit{Request: request, ReplyTo: c.Self(), Token: uint64(t.next)}
-	c.Self().Child(nameMetadata).Tell(submit)
+	metadata.Call(c.Self().Child(nameMetadata), 0, submit)
 }
 
 // receive handles the messages about the topic that startup waits for, and ignores late ones. It passes the

@@ -101,7 +101,7 @@ func TestStartupAwaitsTheLeadersOfAllTopicsForALimitedTime(t *testing.T) {
 	o.do(func(c *kit.Context) { s.awaitLeaders(c, i) })
 	last := i.Topic("orders").Partitions[1].Group
 	if got := *asked; len(got) != 1 || !slices.Equal(got[0].Topics, []image.TopicID{id}) ||
-		got[0].Last != last || !got[0].ReplyTo.Equal(o.self) {
+		got[0].Last != last || got[0].ReplyTo.ID() != o.self.ID() {
 		t.Errorf("got %+v, want one request for the topic, up to group %d", got, last)
 	}
 	if o.clock.Advance(electionTime - time.Millisecond); deadlines != 0 {

@@ -279,7 +279,7 @@ type Fetch = pull.Fetch
 //
 //	// Fetched is the reply to Fetch, with the same Token. It has the records, and the partition's
 //	// high watermark and log start offset. After a failure, Err is a *protocol.Error with a Kafka
-//	// error code, or passes kit.IsGone.
+//	// error code, or wraps kit.ErrStopped.
 //	type Fetched struct {
 //		Token uint64
 //		Records []Record

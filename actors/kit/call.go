@@ -119,11 +119,15 @@ func (c *Call) end() bool {
 
 // deliver implements recipient.
 func (c *Call) deliver(reply any) bool {
-	if c.end() {
-		return c.caller.tell(reply)
+	if !c.end() || c.caller.IsZero() {
+		refuseNowhere(reply)
+		return false
 	}
-	refuseNowhere(reply)
-	return false
+	// The call has ended, so this reply must arrive even if its sender is fenced from now on.
+	if caller := c.caller.cell(); caller != nil && caller.mailbox.postOutcome(reply) {
+		return true
+	}
+	return c.caller.to.deliver(reply)
 }
 
 func (c *Call) path() string { return c.caller.ID() }

@@ -41,7 +41,9 @@ func (f *follower) ask() {
 }
 
 func (f *follower) askLater() {
-	f.asked = nil
+	if f.asked = nil; f.cell.phase != alive {
+		return
+	}
 	f.timer = f.cell.system.clock.AfterFunc(followPause, func() { f.cell.mailbox.PostSystemMessage(f) })
 }
 

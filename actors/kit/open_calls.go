@@ -17,7 +17,7 @@ type openCalls struct {
 // if the mailbox is closed.
 func (m *mailbox) postCall(call *Call, request Request, message any) bool {
 	m.mu.Lock()
-	if m.closed || callerIsFenced() {
+	if m.closed || !call.wasOwned && callerIsFenced() { // A forward that has begun must find its new owner.
 		defer m.mu.Unlock()
 		return !m.closed
 	}
@@ -35,6 +35,16 @@ func (m *mailbox) postCall(call *Call, request Request, message any) bool {
 	} else {
 		m.queueAndUnlock(call)
 	}
+	return true
+}
+
+// postOutcome is post for the outcome of a call, which no fence holds back.
+func (m *mailbox) postOutcome(reply any) bool {
+	if m.mu.Lock(); m.closed {
+		m.mu.Unlock()
+		return false
+	}
+	m.queueAndUnlock(reply)
 	return true
 }
 

@@ -499,7 +499,7 @@ func (a *Actor) stop() {
 	}
 	if a.core != nil {
 		a.config.Status.term.Store(a.core.raft.term) // a turn that failed has not published it
-		answers, transferred := a.core.Abandon(kit.ErrOutcomeUnknown)
+		answers, transferred := a.core.Abandon(kit.ErrStopped)
 		for _, answer := range answers {
 			answer.ReplyTo.Tell(answer.Proposed)
 		}

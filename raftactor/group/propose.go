@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -283,6 +284,7 @@ func (c *Core) Abandon(err error) ([]Answer, []TransferAnswer) {
 }
 
 // abandon answers all requests that have not reached the applier, and those that wait for a transfer.
+// Only those that cannot have entered the log get err.
 func (ps *proposals) abandon(waiting []Propose, err error) {
 	for _, p := range slices.Concat(ps.offered, waiting) {
 		ps.out.refuse(&p, err)
@@ -290,7 +292,7 @@ func (ps *proposals) abandon(waiting []Propose, err error) {
 	for ps.blocked.len() > 0 {
 		ps.out.refuse(new(ps.blocked.pop().Propose), err)
 	}
-	unknown := fmt.Errorf("%w: %w", ErrLostLeadership, err)
+	unknown := fmt.Errorf("%w: %w", ErrLostLeadership, kit.ErrOutcomeUnknown)
 	for ps.prepared.len() > 0 {
 		ps.out.tell(ps.prepared.pop().waiter, nil, unknown)
 	}

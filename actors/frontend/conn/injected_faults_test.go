@@ -16,7 +16,6 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request/requesttest"

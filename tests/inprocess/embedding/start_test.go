@@ -292,8 +292,8 @@ func TestNodeStopsAtOnceDuringTheBackoff(t *testing.T) {
 				begun, attempts := time.Now(), m.attempts.Load()
 				stop(m)
 				reply, err := sent.Result()
-				if must(t, err); !errors.Is(reply.(broker.Sent).Err, kit.ErrStopped) || time.Since(begun) > 0 {
-					t.Errorf("got %+v after %v, want kit.ErrStopped at once", reply, time.Since(begun))
+				if must(t, err); !errors.Is(reply.(broker.Sent).Err, kit.ErrOutcomeUnknown) || time.Since(begun) > 0 {
+					t.Errorf("got %+v after %v, want kit.ErrOutcomeUnknown at once", reply, time.Since(begun))
 				}
 				free()
 				time.Sleep(time.Minute)
