@@ -141,6 +141,8 @@ func TestEachCallHasExactlyOneOutcome(t *testing.T) {
 			}
 			time.Sleep(tasks * 3 * taskHang)
 			system.Shutdown()
+			o.mu.Lock()
+			defer o.mu.Unlock()
 			for id := range tasks {
 				switch got := o.outcomes[id]; {
 				case len(got) != 1:
