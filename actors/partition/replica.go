@@ -47,8 +47,6 @@ type Replica struct {
 	want       atomic.Pointer[group.Want]
 	config     atomic.Pointer[Config]
 	status     atomic.Pointer[group.Status]
-	started    atomic.Bool  // the host has confirmed that it runs the group
-	wokenAt    atomic.Int64 // the high watermark of which the waiters know
 	unapplied  atomic.Int64 // see maxUnapplied
 	missed     atomic.Int64 // see maxMissedCheckpoints
 	stopped    atomic.Bool  // the host has confirmed that it has stopped it
