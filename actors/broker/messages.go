@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"net"
 	"time"
 
@@ -17,8 +18,13 @@ type Await struct {
 	ReplyTo kit.Address
 }
 
-// Refuse replies with a Ready that carries err. It is called if the request cannot be delivered.
-func (m Await) Refuse(err error) { m.ReplyTo.Tell(Ready{Err: err}) }
+// Refuse replies with a Ready that carries err. Await has no effect, so it can always be sent again.
+func (m Await) Refuse(err error) {
+	if errors.Is(err, kit.ErrOutcomeUnknown) {
+		err = errNotServing
+	}
+	m.ReplyTo.Tell(Ready{Err: err})
+}
 
 // AnswerTo returns a copy of m whose Who is a, unless Who is set already. It implements kit.Asking.
 func (m Await) AnswerTo(a kit.Address) any {

@@ -80,11 +80,10 @@
 // System.Tree shows all live actors: what each one is doing, how many messages wait for it, why it last
 // failed. With SlowAfter an actor that takes longer for one message is logged once, with its path and the
 // type of the message, and counted, even if it never finishes. With Faults any actor can be made to panic,
-// stall or fail without handling a message, before,
-// in the middle of or after handling it: this is how the supervision above
-// is tested. Without faults that costs one comparison with nil per message, and watching for slow actors
-// costs two loads and two comparisons. In CPU profiles the label "actor" is the kind of actor whose turn it
-// was, also for goroutines that it has started.
+// stall or fail without handling a message, before, in the middle of or after handling it: this is how the
+// supervision above is tested. Without faults that costs one comparison with nil per message, and watching
+// for slow actors costs two loads and two comparisons. In CPU profiles the label "actor" is the kind of actor
+// whose turn it was, also for goroutines that it has started.
 //
 // # Inside another actor system
 //

@@ -234,6 +234,8 @@ func (a *Actor) Receive(c *kit.Context) {
 // receiveTimer handles the actor's own timer messages.
 func (a *Actor) receiveTimer(c *kit.Context) {
 	switch m := c.Message().(type) {
+	case startAgain:
+		a.startGroup(c)
 	case pollPeers:
 		a.onPollPeers(c)
 	case deposed:

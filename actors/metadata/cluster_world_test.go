@@ -44,6 +44,7 @@ type cluster struct {
 	incarnations int // makes names of actors unique
 	calls        map[uint64]openCall
 	lastCall     uint64
+	stalled      int32 // a node that takes calls and never answers them
 	token        uint64
 	replicas     *kittest.Probe    // knows what the replicas have; nil: nobody does
 	first        users.Account     // of the configuration of the nodes that are started next
@@ -71,7 +72,8 @@ type openCall struct {
 	call     link.Call
 }
 
-// inCluster runs a test with the nodes that are configured, in a bubble in which goroutines can be waited for.
+// inCluster runs a test with the nodes that are configured, in a bubble in which goroutines can be waited
+// for.
 func inCluster(t *testing.T, seed uint64, configured []int32, test func(*cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -367,6 +369,9 @@ func (m *member) call(node int32, q link.Call) {
 	m.lastCall++
 	number := m.lastCall
 	m.calls[number] = openCall{m.id, node, q}
+	if node == m.stalled {
+		return
+	}
 	m.nodes[node].metadata.Tell(link.Incoming{
 		From: m.id, Service: q.Service, Body: q.Body, Token: number,
 		ReplyTo: kit.AddressFor("answer", func(message any) {

@@ -19,8 +19,7 @@
 //	          group.ReplicaDescribed; link.Up, link.Down, link.Greeted, link.Refused, link.Noticed,
 //	          link.Incoming, link.Returned; applied, tick, flush, sweep, rejoin, checkRegistration,
 //	          logWaitReason, leave, peerWaitExpired, recount, Discovered, discover, listenExpired,
-//	          pollPeers, deposed;
-//	          versionWaitExpired; raftactor.Online
+//	          pollPeers, deposed, startAgain, versionWaitExpired; raftactor.Online
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
 //	          group.Want, group.DescribeMembers, group.DescribeReplica; link.Call, link.Notice, link.Answer;
 //	          Submitted, PeersAwaited, ImageChanged, ProducerIDAllocated, QuorumDescribed, BootstrapAccepted,

@@ -124,12 +124,18 @@ func (a *Actor) startGroup(c *kit.Context) {
 	})
 }
 
+// startAgain is the timer message that repeats a raftactor.Start whose receiver has ended.
+type startAgain struct{}
+
 // onGroupStarted requests the status of a group that was running before this actor started. The group
 // reports its leader, having caught up, and going offline only once, and may have done so while there was
 // no actor.
 func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 	if a.status = m.Status; m.Err == nil || m.Status != nil {
 		a.phase = running
+	} else if kit.IsGone(m.Err) {
+		c.After(time.Second, startAgain{})
+		return
 	}
 	if a.status != nil && (a.status.Events().Offline != nil || a.options.Current.offline.Load()) {
 		a.publishOffline(c, a.status.Events().Offline)

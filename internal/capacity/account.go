@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -29,7 +30,7 @@ type Account struct {
 	memory int64
 
 	mu     sync.Mutex
-	total  int64 // bytes of all resources
+	total  atomic.Int64 // bytes of all resources; IsOverdrawn reads it without the lock
 	usages [NumResources]usage
 }
 
@@ -78,7 +79,7 @@ func (a *Account) admit(r Resource, user string, bytes int64, isGrowth bool) *pr
 		return nil
 	}
 	a.mu.Lock()
-	if a.hasRoom(r, user, bytes) || isGrowth && a.total+bytes-a.memory <= a.memory/growthPart {
+	if a.hasRoom(r, user, bytes) || isGrowth && a.total.Load()+bytes-a.memory <= a.memory/growthPart {
 		if resources[r].isObserved {
 			a.add(holder{r, user}, Amount{1, bytes})
 		}
@@ -103,12 +104,7 @@ func (a *Account) HasRoom(r Resource, user string, bytes int64) bool {
 // IsOverdrawn reports whether what exists has used up half of its room for growth. Owners that can hold their
 // state in less memory, at a cost in time, do so then.
 func (a *Account) IsOverdrawn() bool {
-	if a == nil || a.memory == Unlimited {
-		return false
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.total-a.memory > a.memory/growthPart/2
+	return a != nil && a.total.Load()-a.memory > a.memory/growthPart/2
 }
 
 func (a *Account) hasRoom(r Resource, user string, bytes int64) bool {
@@ -117,7 +113,7 @@ func (a *Account) hasRoom(r Resource, user string, bytes int64) bool {
 	if a.isSmall(u.users[user].Bytes + bytes) {
 		reserved = u.smallBytes
 	}
-	return a.total+bytes <= a.memory || reserved+bytes <= a.reserve(r)
+	return a.total.Load()+bytes <= a.memory || reserved+bytes <= a.reserve(r)
 }
 
 func (a *Account) isSmall(bytes int64) bool { return bytes <= a.memory/smallUserPart }
@@ -132,7 +128,7 @@ func (a *Account) MaxReplicas() int {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	others := a.total - a.usages[Replicas].Bytes
+	others := a.total.Load() - a.usages[Replicas].Bytes
 	return int(max(max(a.memory-others, a.reserve(Replicas))/ReplicaBytes, 1))
 }
 
@@ -174,7 +170,7 @@ func (a *Account) Observe(r Resource, users iter.Seq2[string, Amount]) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	u := &a.usages[r]
-	a.total += sum.Bytes - u.Bytes
+	a.total.Add(sum.Bytes - u.Bytes)
 	u.Amount, u.smallBytes = sum, smallBytes
 	clear(u.users)
 	for _, share := range append(largestSmall, kept...) {
@@ -192,7 +188,7 @@ func (a *Account) add(of holder, change Amount) {
 	if after := before + change.Bytes; a.isSmall(after) {
 		u.smallBytes += after
 	}
-	a.total += change.Bytes
+	a.total.Add(change.Bytes)
 	u.Amount = u.Plus(change)
 	addTo(u.users, of.user, change)
 }

@@ -41,7 +41,7 @@ func TestAFullAccountKeepsRoomForOthers(t *testing.T) {
 		}
 		ledger.Close()
 		ledger.Add(flooded, "late", Of(1, 1))
-		if u := account.usages[flooded]; account.total != 0 || u.smallBytes != 0 || len(u.users) > 0 {
+		if u := account.usages[flooded]; account.total.Load() != 0 || u.smallBytes != 0 || len(u.users) > 0 {
 			t.Errorf("%s: a closed ledger leaves %+v", flooded, u)
 		}
 	}

@@ -56,7 +56,7 @@ func (a *Account) NearLimits() (near []NearLimit) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if ratio := float64(a.total) / float64(a.memory); ratio >= nearMemoryRatio {
+	if ratio := float64(a.total.Load()) / float64(a.memory); ratio >= nearMemoryRatio {
 		limit := fmt.Sprintf("%d MiB", a.memory>>20)
 		largest := a.largest(0, NumResources, byBytes)
 		near = append(near, NearLimit{MemorySetting, limit, ratio, ratio >= reachedRatio, largest})

@@ -28,6 +28,10 @@
 //	          Proposed, Transferred, MembersDescribed, ReplicaDescribed (callers), janitor.Register,
 //	          janitor.Unregister (janitor)
 //
+// A proposal is a kit.Call. Appends and applies are not: they are ordered streams, in which a later reply
+// stands for all earlier ones. The core fails together with its applier, and the node with its WAL. The core
+// is a kit.Waiter, so the watchdog notices a stream that stands still.
+//
 // For a unit that has failed, the host sends Offline to Events.
 //
 // # What happens to a proposal

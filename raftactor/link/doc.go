@@ -14,6 +14,8 @@
 //	          reader), retry, expire (itself)
 //	Sends     Up, Down, Refused (Config.Events), Returned (callers)
 //
+// A network loses messages, so a Call to a peer keeps a deadline of its own here, unlike a kit.Call.
+//
 // Package server receives what peers send to this node. It passes on Incoming and Noticed, takes Answer, and
 // sends Greeted.
 //

@@ -29,7 +29,7 @@ func (l *Load) OnBarrier(c *kit.Context, view *partitionlog.View, failed bool) {
 	}
 }
 
-// Resume repeats a barrier that has failed, or reports whether a ReadOn may have failed or been lost.
+// Resume repeats a barrier that has failed, or reports whether a ReadOn has failed.
 func (l *Load) Resume(barrier func()) (stalled bool) {
 	stalled, l.advanced = !l.refused && !l.advanced, false
 	if l.refused {

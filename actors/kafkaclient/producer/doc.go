@@ -12,6 +12,9 @@
 //	receives  Send (also within a kit.HostRequest), kafkaclient.Drain, kafkaclient.Continuation
 //	sends     Sent, kafkaclient.Drained
 //
+// A Send is no kit.Call, because the host's actors send it, and one for each record would cost an allocation.
+// The producer answers the records that it holds when it stops or fails.
+//
 // # Batching
 //
 // No timer delays a record. Records accumulate while earlier requests to their leader are in flight, so

@@ -23,7 +23,8 @@
 //	any       the caller is gone (Watch)    the watch ends
 //	any       End                           the same, without a message
 //
-// A Watch never has more than one unanswered Arrived, so a slow caller is not flooded with records.
+// A Watch never has more than one unanswered Arrived, so a slow caller is not flooded with records. It is
+// a stream of replies and so no kit.Call, which has one: local tells the caller if its pull actor fails.
 //
 // Requests are not forwarded: it is an error if another node leads the partition.
 //

@@ -252,13 +252,12 @@ func (w *world) hear(from int32, a announcement) {
 
 // raftOf stands for the host of the Raft groups. Its groups note what they are told.
 type raftOf struct {
-	specs        map[wal.GroupID]raftactor.Spec
-	removed      []wal.GroupID
-	told         map[string][]any // by the group's name
-	subscribed   kit.Address
-	offline      wal.GroupID // has failed for good
-	deposed      bool        // no group confirms that it is led here
-	losesReplies bool        // to group.Confirm
+	specs      map[wal.GroupID]raftactor.Spec
+	removed    []wal.GroupID
+	told       map[string][]any // by the group's name
+	subscribed kit.Address
+	offline    wal.GroupID // has failed for good
+	deposed    bool        // no group confirms that it is led here
 }
 
 // Receive implements kit.Actor.
@@ -315,7 +314,7 @@ func (g groupOf) Receive(c *kit.Context) {
 	if m, is := c.Message().(group.Propose); is {
 		if _, confirms := m.Request.(group.Confirm); confirms && g.deposed {
 			m.Refuse(group.ErrNotLeader{})
-		} else if confirms && !g.losesReplies {
+		} else if confirms {
 			m.ReplyTo.Tell(group.Proposed{Token: m.Token})
 		}
 	}

@@ -6,7 +6,7 @@
 // injected fault of actors/kit, which makes one actor panic before, during or after one message. A campaign
 // is a series of such crashes on one cluster.
 //
-// A scenario is a cluster for a single fault, such as a hung actor, a lost message, a full disk or a broken
+// A scenario is a cluster for a single fault, such as a hung or failed actor, a full disk or a broken
 // link. It bounds the time until clients are served again. See README.md for more.
 //
 // The tests run in the virtual time of testing/synctest, for which franz-go needs a build tag:

@@ -142,7 +142,7 @@
 // # Health
 //
 // TestHealthSeeds has its own seeds, with one, three or five nodes. It adds the healthFaults: disks hang, are
-// slow or full; any actor panics, loses a message, or hangs for a while or for good; a replica keeps
+// slow or full; any actor panics, fails before a message, or hangs for a while or for good; a replica keeps
 // crashing; dials fail in one direction; a link breaks; a node freezes again and again; all nodes are slow or
 // paused. Only these runs have kit's watchdog, and their hung turns are real ones (hung_turns_test.go). A
 // turn hangs before it handles its message, never in the middle. A node may ask for a restart only after a
