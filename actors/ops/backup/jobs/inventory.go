@@ -23,6 +23,7 @@ type inventory struct {
 	index   int32
 	was     manifest.Partition // as the backup has it, less what is not wanted
 	expired int64              // the offset below which the cluster has deleted its segments on purpose
+	gaps    []Range            // since the backup, for which the cluster has never had segments
 
 	lastKept *Range // the keptOffsets of the last backup that covers the partition; nil if there is none
 
@@ -201,11 +202,8 @@ func (r *restore) addSegments(v *inventory) {
 			v.ignored = append(v.ignored, one.Object)
 		}
 	}
-	for _, gone := range without(v.expectedSegments(), union(v.segments, explained)) {
+	for _, gone := range without(v.expectedSegments(), union(v.segments, explained, v.gaps)) {
 		promised := !r.whole || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone)
-		if r.report.State == Verified && r.opts.Backup != "" && v.topic.was == nil {
-			continue // The topic is newer than the backup, and a trim may have come before the upload.
-		}
 		if promised && !v.followsKeptSegments(gone) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
 		}

@@ -123,7 +123,8 @@ func (v *verifier) rehearse(ctx context.Context) (err error) {
 	return nil
 }
 
-// skipExpired stops expecting the segments that this cluster has deleted on purpose since the backup.
+// skipExpired stops expecting the segments that this cluster has deleted on purpose since the backup, and
+// those that it never had: a restored partition has a gap where records were deleted before their upload.
 func (r *restore) skipExpired(ctx context.Context) error {
 	i, live := r.Env.Image(), map[*inventory]*extent{}
 	var extents []*extent
@@ -135,8 +136,14 @@ func (r *restore) skipExpired(ctx context.Context) error {
 		}
 	}
 	_, err := r.askLeaders(ctx, extents, queryTimeout, r.measureAt, func(int) {})
+	if err == nil {
+		_, err = r.askLeaders(ctx, extents, queryTimeout, r.describeAt, func(int) {})
+	}
 	for v, e := range live {
-		v.expired = e.start
+		if v.expired = e.start; e.log != nil && e.log.Uploads != nil {
+			since := Range{Start: max(e.log.Start, uploadedEnd(v.was)), End: e.log.Untiered}
+			v.gaps = without(union([]Range{since}), e.log.Uploads.Ranges)
+		}
 	}
 	return err
 }
