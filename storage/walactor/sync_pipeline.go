@@ -21,6 +21,9 @@ const Syncs = 4
 // larger frames are cheaper.
 const slowSync = 500 * time.Microsecond
 
+// recentSyncs is how many slow syncs in a row show that the disk is slow.
+const recentSyncs = 32
+
 // smallFrame is the frame size up to which an fsync is bound by latency and not by bandwidth.
 const smallFrame = 64 << 10
 
@@ -42,7 +45,8 @@ type inflightFrames struct {
 	all     []inflightFrame
 	spares  []batch // of frames that were answered
 	slow    time.Duration
-	usual   time.Duration // of a sync: a moving average
+	recent  [recentSyncs]time.Duration // of the last syncs of small frames, as a ring
+	noted   int
 	syncers []syncer
 	made    int
 }
@@ -119,7 +123,16 @@ func (f *inflightFrames) largeSyncs() (n int) {
 }
 
 // note remembers how long a sync of a small frame took.
-func (f *inflightFrames) note(took time.Duration) { f.usual += (took - f.usual) / 8 }
+func (f *inflightFrames) note(took time.Duration) {
+	f.recent[f.noted%recentSyncs] = took
+	f.noted++
+}
+
+// isSlow reports whether the disk is slow. A sync also takes long when its thread waits for a CPU, and more
+// syncs would only make that worse. So the fastest of the recent ones counts.
+func (f *inflightFrames) isSlow() bool {
+	return slices.Min(f.recent[:min(max(f.noted, 1), recentSyncs)]) >= f.slow
+}
 
 // with returns the index of the child that runs sync, or of an idle child if sync is nil. It returns -1 if
 // there is none.
@@ -143,7 +156,7 @@ func (a *walActor) pipelineFull() bool {
 func (a *walActor) startSync(c *kit.Context) bool {
 	f := &a.inflight
 	i := f.with(nil)
-	pays := f.small() && f.usual >= f.slow || f.large()
+	pays := f.small() && f.isSlow() || f.large()
 	if !pays || i < 0 && len(f.syncers) == Syncs { // all sync the file before this one
 		return false
 	}

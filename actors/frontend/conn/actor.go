@@ -233,6 +233,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onVerified(c, m)
 	case produce.Done:
 		a.onWritten(c, m)
+	case produce.Sweep:
+		a.children.writers.Sweep(c)
 	case fetch.Waits:
 		a.onWaits(m)
 	case fetch.Done:
@@ -313,6 +315,7 @@ type children struct {
 	throttle     *throttle   // is charged with their handling time
 	fetcher      kit.Address // answers fetches; zero until the first
 	shareFetcher kit.Address // answers share requests; zero until the first
+	writers      produce.Writers
 	spawned      uint64
 }
 

@@ -3,7 +3,7 @@
 //
 //	actor     conn-<n>
 //	parent    listener-<name>
-//	children  write-<id>, one per produce request that waits for its partitions
+//	children  write-<id>, one per produce request that waits for its partitions; an idle one takes the next
 //	          fetch-<id>, one as soon as the client fetches; it answers all fetches of the connection
 //	          share-<id>, the same for share consumers (KIP-932)
 //	          call-<id>, one per other request that cannot be answered at once
@@ -15,7 +15,7 @@
 //	receives  authenticated, received, authFailed, authAbandoned, readEnded, flushed, produce.Verified,
 //	          produce.Done, fetch.Waits, fetch.Done, request.Done, Drain, closeDeadline, CheckCredential, kill,
 //	          request.Abandon, delayOver, checkDelays, share.SessionChanged,
-//	          checkOffsets, interbroker.Answered
+//	          checkOffsets, interbroker.Answered, produce.Sweep
 //	sends     group.Propose to partitions, fetch.Read, Hurry and Finish to its fetch actor, share.Request to
 //	          the one for share groups, fetch.Reauthenticated to both, interbroker.Ask (awaited_offsets.go)
 //

@@ -78,8 +78,10 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 		return false
 	}
 	verifying = gather.Unverified()
-	spec := produce.Spec(h.number, gather, timeout, c.Log())
-	h.child = a.children.spawn(c, "write", p.request.CorrelationID, spec)
+	h.child = a.children.writers.Begin(h.number, gather, timeout, func(spec kit.Spec) kit.Address {
+		spec.Log = c.Log()
+		return a.children.spawn(c, "write", p.request.CorrelationID, spec)
+	})
 	p.child, p.gather = h.child, gather
 	h.proposals = proposals
 	if !verifying {
@@ -113,7 +115,7 @@ func (a *Actor) written(c *kit.Context, m produce.Done) {
 	if p == nil {
 		return
 	}
-	if p.request.Body.(*kmsg.ProduceRequest).Acks != 0 {
+	if a.children.writers.OnDone(c, m); p.request.Body.(*kmsg.ProduceRequest).Acks != 0 {
 		a.answer(m.Slot, m.Response)
 		return
 	}

@@ -277,6 +277,7 @@ func (a *Actor) fill(number uint64, r reply) {
 
 // onChildFailed answers in the place of a child that has panicked or hung.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
+	a.children.writers.OnFailed(m.Who)
 	if a.children.fetcher.Equal(m.Who) {
 		a.children.fetcher = kit.Address{}
 	}

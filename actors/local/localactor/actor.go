@@ -34,6 +34,7 @@ type Actor struct {
 	last    uint64              // number of the newest request
 	open    map[uint64]*pending // by number
 	byChild map[string]uint64   // id of a child actor → number of its request
+	writers produce.Writers
 	watches map[watchKey]kit.Address
 	// held has the Produce that is being verified and those queued behind it.
 	held  map[orderKey][]uint64
@@ -106,6 +107,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onWritten(c, m)
 	case request.Done:
 		a.onCalled(m)
+	case produce.Sweep:
+		a.writers.Sweep(c)
 	case request.Abandon:
 		a.onAbandon(c)
 	case Drain:
@@ -150,6 +153,7 @@ func (a *Actor) onUnwatch(key watchKey) {
 // onChildFailed fails the request of a child that has panicked or hung. A pull actor fails its own request,
 // unless it hangs before it has started.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
+	a.writers.OnFailed(m.Who)
 	if number, known := a.byChild[m.Who.ID()]; known {
 		a.fail(c, number)
 	}

@@ -10,7 +10,8 @@
 //	mailbox   one by one
 //	blocks    no
 //	receives  local.Produce, local.Request, local.Unwatch, pull.Fetch, pull.Watch, pull.Next,
-//	          produce.Verified, produce.Done, request.Done, Drain, drainExpired, request.Abandon
+//	          produce.Verified, produce.Done, produce.Sweep, request.Done, Drain, drainExpired,
+//	          request.Abandon
 //	sends     local.Produced, local.Responded, Drained; group.Propose to the partitions; Fetched and
 //	          Arrived in place of a pull
 //

@@ -66,9 +66,11 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 		a.written(produce.Done{Slot: number, Response: gather.Response(), Failed: gather.Failed()})
 		return false
 	}
-	unverified := gather.Unverified() // read first: gather belongs to the write actor after Spawn
-	name := "write-" + strconv.FormatUint(number, 10)
-	one.child = c.Spawn(name, produce.Spec(number, gather, timeout, &a.options.Log))
+	unverified := gather.Unverified() // read first: gather belongs to the write actor after Begin
+	one.child = a.writers.Begin(number, gather, timeout, func(spec kit.Spec) kit.Address {
+		spec.Log = &a.options.Log
+		return c.Spawn("write-"+strconv.FormatUint(number, 10), spec)
+	})
 	a.byChild[one.child.ID()] = number
 	if !unverified {
 		gather.Propose(proposals, one.child, nil)
@@ -171,6 +173,7 @@ func (a *Actor) onWritten(c *kit.Context, m produce.Done) {
 	var key orderKey
 	if one := a.open[m.Slot]; one != nil {
 		key = orderKeyOf(&one.produce)
+		a.writers.OnDone(c, m)
 	}
 	a.written(m)
 	a.unhold(c, key, m.Slot)

@@ -5,8 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -16,10 +14,10 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// Actor collects the results of one Produce request. See the package comment for its card.
+// Actor collects the results of one Produce request at a time. See the package comment for its card.
 type Actor struct {
-	slot        uint64
-	gather      *Gather
+	writer      *writer
+	gather      *Gather       // nil while the actor is idle
 	timer       kit.Timer     // runs only if the request waits for more than its proposals, which have deadlines
 	verifyStart time.Time     // when the coordinator was first asked
 	backoff     time.Duration // the latest pause between attempts
@@ -31,23 +29,16 @@ type Actor struct {
 // confirmed has the result of partition.SuspectedDuplicate.Confirm.
 type confirmed group.Proposed
 
-// Spec returns how to spawn the actor of a request whose appends are about to be proposed with its address
-// as ReplyTo. The gather belongs to the actor from then on.
-func Spec(slot uint64, gather *Gather, timeout time.Duration, log *zerolog.Logger) kit.Spec {
-	gather.timeout, gather.began = timeout, gather.hints.env.Now()
-	return kit.Spec{
-		New:   func() kit.Actor { return &Actor{slot: slot, gather: gather} },
-		Log:   log,
-		Hang:  kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
-		Brief: true,
-	}
-}
-
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
+	if a.gather == nil {
+		if a.gather = a.writer.next.Swap(nil); a.gather == nil {
+			return
+		}
+	}
 	switch m := c.Message().(type) {
-	case kit.Started:
-		a.onStarted(c)
+	case kit.Started, verify:
+		a.maybeVerify(c)
 	case validated:
 		a.onValidated(c)
 	case interbroker.Answered:
@@ -65,7 +56,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-func (a *Actor) onStarted(c *kit.Context) {
+func (a *Actor) maybeVerify(c *kit.Context) {
 	if a.gather.Unverified() {
 		a.startTimer(c)
 		a.verifyNext(c)
@@ -88,7 +79,7 @@ func (a *Actor) verifyNext(c *kit.Context) {
 		a.verifyStart = c.Now()
 		a.ask(c)
 	default:
-		c.Parent().Tell(Verified{Slot: a.slot, Refused: a.gather.withdrawn()})
+		c.Parent().Tell(Verified{Slot: a.gather.slot, Refused: a.gather.withdrawn()})
 		a.maybeFinish(c)
 	}
 }
@@ -158,19 +149,29 @@ func (a *Actor) answer(c *kit.Context, m group.Proposed) {
 	a.maybeFinish(c)
 }
 
+// onExpired stops the actor, because replies for this request may still come.
 func (a *Actor) onExpired(c *kit.Context) {
 	a.gather.Expire()
-	a.maybeFinish(c)
+	c.Parent().Tell(a.gather.Done())
+	c.Stop(c.Self())
 }
 
-// maybeFinish sends the response and stops the actor once every partition has a result. Later messages find
-// the actor gone and are only counted.
+// maybeFinish sends the response once every partition has a result. Each call of the request has had its
+// outcome by then, so the actor is free for another.
 func (a *Actor) maybeFinish(c *kit.Context) {
 	if a.gather.Open() > 0 {
 		return
 	}
-	c.Parent().Tell(Done{Slot: a.slot, Response: a.gather.Response(), Failed: a.gather.Failed()})
-	c.Stop(c.Self())
+	done := a.gather.Done()
+	if a.timer != nil {
+		a.timer.Stop()
+	}
+	if a.validating == nil {
+		done.idle, *a = a.writer, Actor{writer: a.writer}
+	} else {
+		c.Stop(c.Self())
+	}
+	c.Parent().Tell(done)
 }
 
 func (a *Actor) onStopped() {

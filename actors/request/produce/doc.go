@@ -3,19 +3,20 @@
 //	actor     write-<id>
 //	parent    conn-<n>
 //	children  none
-//	owns      the response to one Produce request, its deadline, and the checks that its appends wait for
+//	owns      the response to one Produce request at a time, its deadline, and the checks that its appends wait for
 //	on panic  stopped; the connection responds at once with REQUEST_TIMED_OUT for every partition
 //	loses     the results that it had collected; the records are still written
 //	mailbox   one by one
 //	blocks    when it is stopped during schema validation, until the current record is decoded
 //	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, confirmed, again,
-//	          expired, request.Abandon
+//	          verify, expired, request.Abandon
 //	sends     interbroker.Ask; metadata.Submit; group.Propose with group.AwaitMinISR; Verified and Done to
 //	          its parent
 //
 // Begin validates a request in the actor of its connection and returns the Raft proposals. The connection
 // sends the proposals itself, in order, and directs the replies to the write actor. A request that is
-// rejected as a whole needs no actor.
+// rejected as a whole needs no actor. An actor that has answered takes the next request of its parent, and
+// stops after a second or two without one (writers.go).
 //
 // The first batch of a transaction in a partition is verified with the transaction coordinator (KIP-890; see
 // txn_verification.go and partition.Verification). Until then the connection proposes nothing of this request
@@ -32,7 +33,7 @@
 // order. Kafka's clients never do this, but it lets a tool that mirrors a log have many small batches written
 // to disk together.
 //
-// The package keeps no state between requests. It is imported by actors/frontend/conn and localactor.
+// The package is imported by actors/frontend/conn and localactor.
 //
 // This package is not part of the supported API.
 package produce

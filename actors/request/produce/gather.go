@@ -17,7 +17,7 @@ import (
 
 // Gather collects the results of one Produce request into its response. Partitions that failed validation are
 // already in the response; the others await replies from their Raft groups. A Gather sends no messages. It
-// belongs to the connection until the write actor is spawned, and to that actor afterwards.
+// belongs to the connection until Writers.Begin gives it to a write actor, and to that actor afterwards.
 type Gather struct {
 	response    *kmsg.ProduceResponse
 	expected    []pendingAppend // by token
@@ -26,7 +26,8 @@ type Gather struct {
 	transaction *transaction // nil if there are no transactional batches
 	unvalidated []unvalidated
 	hints       hints
-	began       time.Time     // when the write actor was spawned
+	slot        uint64        // by which the parent knows the request
+	began       time.Time     // when the write actor got the request
 	timeout     time.Duration // from then on
 }
 
@@ -131,6 +132,9 @@ func (g *Gather) withdrawn() (tokens []uint64) {
 
 // Response returns the response. It is complete when Open is 0.
 func (g *Gather) Response() *kmsg.ProduceResponse { return g.response }
+
+// Done returns the result for the parent.
+func (g *Gather) Done() Done { return Done{Slot: g.slot, Response: g.response, Failed: g.failed} }
 
 // CountLatency counts the latency of the request once for each topic that it has proposed to. It reads only
 // what Begin has set, so the connection may call it while the write actor runs.

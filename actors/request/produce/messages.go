@@ -25,7 +25,12 @@ type Done struct {
 	Slot     uint64
 	Response *kmsg.ProduceResponse
 	Failed   bool // at least one partition has an error: with acks=0 the connection closes
+
+	idle *writer // nil unless the actor takes another request
 }
+
+// verify makes an idle actor begin a request whose appends are not verified yet.
+type verify struct{}
 
 // expired signals that the timeout of the request has passed.
 type expired struct{}
