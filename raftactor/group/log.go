@@ -71,7 +71,7 @@ func (l *replicaLog) end() logEnd { return logEnd{l.lastTerm, l.last} }
 // One rule is essential: a commit index becomes durable together with the entries that it came with. A leader
 // proposes a membership change only when the one before is committed, and its message says so. Hence a
 // replica that has the second change in its log knows after any restart that the first applies.
-func (l *replicaLog) update(m *raftpb.Message, sums []wal.Sum) (u wal.Update, needed bool) {
+func (l *replicaLog) update(m *raftpb.Message, origins []origin) (u wal.Update, needed bool) {
 	if m.Term != nil {
 		l.hard = wal.HardState{Term: m.GetTerm(), Vote: m.GetVote(), Commit: m.GetCommit()}
 	}
@@ -87,7 +87,7 @@ func (l *replicaLog) update(m *raftpb.Message, sums []wal.Sum) (u wal.Update, ne
 		l.last, l.lastTerm = meta.GetIndex(), meta.GetTerm()
 	}
 	if len(entries) > 0 {
-		u.Entries = walEntries(entries, sums)
+		u.Entries = walEntries(entries, origins)
 		last := entries[len(entries)-1]
 		l.last, l.lastTerm = last.GetIndex(), last.GetTerm()
 	}
@@ -123,21 +123,21 @@ func (l *replicaLog) noteApplied(index, term uint64) {
 	}
 }
 
-// walEntries converts entries; their data is shared. The sums are those of the last ones; the others have
+// walEntries converts entries; their data is shared. The origins are those of the last ones; the others have
 // come from the leader, and are summed here.
-func walEntries(entries []*raftpb.Entry, sums []wal.Sum) []wal.Entry {
+func walEntries(entries []*raftpb.Entry, origins []origin) []wal.Entry {
 	converted := make([]wal.Entry, len(entries))
 	for i, e := range entries {
 		converted[i] = wal.Entry{
 			Term: e.GetTerm(), Index: e.GetIndex(), Type: uint8(e.GetType()), Data: e.GetData(),
 		}
 	}
-	received := len(converted) - len(sums)
+	received := len(converted) - len(origins)
 	for i := range converted {
 		if i < received {
 			converted[i].Sum = wal.SumOf(converted[i].Data)
 		} else {
-			converted[i].Sum = sums[i-received]
+			converted[i].Sum, converted[i].Pins = origins[i-received].sum, origins[i-received].pins
 		}
 	}
 	return converted

@@ -24,12 +24,9 @@ type Propose struct {
 	// Together counts the proposals of one request to several groups, so that the WAL writes them in one frame.
 	// It may be nil.
 	Together *countdown.Countdown
-	// PinsMuch says that the data of Request is a slice of a buffer of more than MaxPinnedBytes.
-	PinsMuch bool
+	// Pins is wal.Entry.Pins for the data of Request.
+	Pins int
 }
-
-// MaxPinnedBytes is how much memory the last entry of an idle replica without peers may keep in use.
-const MaxPinnedBytes = maxSilentBytes
 
 // Confirm is a Propose.Request for a leadership check, as needed for a linearizable read. It is answered,
 // without a result, when a quorum has acknowledged a new entry of this leader and all earlier entries are

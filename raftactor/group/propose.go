@@ -34,11 +34,11 @@ type proposals struct {
 	prepared        queue[prepared]
 	preparedBytes   int64
 	entriesPrepared int                   // of prepared, those that become entries
-	sums            []wal.Sum             // of the current proposals, see stepProposal
+	origins         []origin              // of the current proposals, see stepProposal
 	waiters         queue[applier.Waiter] // ordered by index; all belong to the present term
 	minISRWaiters   []minISRWaiter        // usually nil
 	pending         load                  // prepared in this term, and not applied
-	pinsMuch        bool                  // see Propose.PinsMuch; of any entry that is not handed over
+	pinsMuch        bool                  // an entry that is not handed over pins more than maxSilentBytes
 }
 
 // load is a number of proposals and their bytes.
@@ -50,8 +50,14 @@ type load struct {
 // prepared is a request that is about to enter the log, or that waits for what entered before it.
 type prepared struct {
 	data   []byte // nil: only a waiter; empty: an entry without content, for confirmations
-	sum    wal.Sum
+	origin origin
 	waiter applier.Waiter
+}
+
+// origin is what only the proposing replica knows of an entry; see wal.Entry.
+type origin struct {
+	sum  wal.Sum
+	pins int
 }
 
 // Propose takes requests in order. Each is answered exactly once: in the effects of this turn if it is
@@ -118,11 +124,11 @@ func (ps *proposals) offer(p *Propose) {
 	case r.Err != nil:
 		ps.out.refuse(p, r.Err)
 	case len(r.Data) > 0:
-		ps.pinsMuch = ps.pinsMuch || p.PinsMuch
+		ps.pinsMuch = ps.pinsMuch || p.Pins > maxSilentBytes
 		ps.pending.count++
 		ps.pending.bytes += int64(len(r.Data))
 		ps.preparedBytes += int64(len(r.Data))
-		ps.push(prepared{r.Data, r.Sum, waiter})
+		ps.push(prepared{r.Data, origin{r.Sum, p.Pins}, waiter})
 	case r.Wait:
 		waiter.Wait, waiter.Answer = true, r.Answer
 		ps.push(prepared{waiter: waiter})
@@ -178,7 +184,7 @@ func (c *Core) submit() {
 	}
 	if c.proposals.entriesPrepared > 0 {
 		c.handleReady(c.proposals.stepProposal())
-		c.proposals.sums = emptied(c.proposals.sums)
+		c.proposals.origins = emptied(c.proposals.origins)
 		c.retention.local = max(c.retention.local, c.log.last)
 	}
 	c.proposals.registerWaiters()
@@ -192,7 +198,7 @@ var (
 )
 
 // stepProposal appends the prepared entries to raft's log, and returns the Ready with their data filled
-// in. Their known checksums bypass raft, which has no field for them.
+// in. Their origins bypass raft, which has no field for them.
 func (ps *proposals) stepProposal() raft.Ready {
 	n := ps.entriesPrepared
 	m := &raftpb.Message{Type: typePropose, From: &ps.raft.replica, Entries: noData[:min(n, maxBatch)]}
@@ -220,7 +226,7 @@ func (ps *proposals) stepProposal() raft.Ready {
 				e.GetIndex(), e.GetTerm(), ps.raft.term))
 		}
 		e.Data = p.data
-		ps.sums = append(ps.sums, p.sum)
+		ps.origins = append(ps.origins, p.origin)
 	}
 	return rd
 }

@@ -138,7 +138,7 @@ func (c *Core) send(m *raftpb.Message) {
 
 // storageAppend handles MsgStorageAppend. Raft's responses wait until all appends so far are durable.
 func (c *Core) storageAppend(m *raftpb.Message) {
-	u, needed := c.log.update(m, c.proposals.sums)
+	u, needed := c.log.update(m, c.proposals.origins)
 	if !needed {
 		c.deliver(c.log.afterAppends(m.GetResponses()))
 		return

@@ -42,14 +42,15 @@
 //
 // # Reads
 //
-// Small batches are read once, into the buffers that are sent (send_buffers.go, deferred.go). Files are read
+// Consumers at the end of a log get their batches from the memory in which they arrived (fresh.go). Other
+// small batches are read once, into the buffers that are sent (send_buffers.go, deferred.go). Files are read
 // ahead where readers want most of their bytes, or another node repairs several partitions (read_ahead.go).
 // The other reads from the disk are reported for sorting (demand.go).
 //
 // # Checks
 //
-// A batch is compared with its checksum and its index entry each time that it is read. A batch that fails is
-// a *DamagedError. Its neighbours stay readable, because the index has the place of each batch.
+// A batch is compared with its checksum and its index entry each time that it is read from a file. A batch
+// that fails is a *DamagedError. Its neighbours stay readable, because the index has the place of each batch.
 //
 // # Locks
 //

@@ -57,8 +57,8 @@ type piece struct {
 	handle       *handle
 	position     int64
 	offset, size int64 // within the Pieces
-	// data is nil unless the piece is verified in a buffer. It reaches on over the pieces that are joined
-	// to it.
+	// data is nil unless the piece is fresh, or verified in a buffer. It reaches on over the pieces that are
+	// joined to it.
 	data []byte
 
 	expected expected
@@ -117,6 +117,9 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 		return err
 	}
 	list := p.list[first:]
+	if p.IsSent && p.IsConsumer && p.takeFresh(group, batches, list) {
+		return err
+	}
 	if needsDisk := p.prefetch(group, batches, list); p.IsSent && len(list) > 0 {
 		now := len(list)
 		if p.IsCopied || p.IsConsumer && !needsDisk {
@@ -253,7 +256,7 @@ func readFull(file vfs.File, data []byte, position int64) error {
 // for sendfile. Otherwise the caller copies the next size bytes with ReadAt.
 func (p *Pieces) Next(offset int64) (file vfs.File, position, size int64) {
 	list := p.from(offset)
-	large := slices.IndexFunc(list, func(one piece) bool { return one.size >= SendBytes })
+	large := slices.IndexFunc(list, func(one piece) bool { return one.size >= SendBytes && one.data == nil })
 	switch {
 	case large < 0 || p.isReplaced(offset):
 		return nil, 0, p.Len() - offset

@@ -156,7 +156,7 @@ func (p *Pieces) Memory(offset int64) []byte {
 func (p *Pieces) IsMostlySmall() bool {
 	small := int64(0)
 	for i := range p.list {
-		if p.list[i].handle != nil && p.list[i].size < SendBytes {
+		if p.list[i].handle != nil && p.list[i].size < SendBytes || p.list[i].data != nil {
 			small += p.list[i].size
 		}
 	}

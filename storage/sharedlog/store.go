@@ -47,6 +47,7 @@ type Store struct {
 	blocks  blockCache
 	handles handles
 	buffers sendBuffers
+	fresh   freshBatches
 	demand  demand
 }
 

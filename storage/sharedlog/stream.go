@@ -4,6 +4,7 @@ import (
 	"math"
 	"sort"
 	"sync"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -26,6 +27,8 @@ type stream struct {
 	sections []section
 	skipped  int  // at least the number of places before runs in its array
 	removed  bool // from the streamTable
+
+	readUntil atomic.Uint32 // the first round of freshBatches in which the group counts as having no reader
 }
 
 // run is the summary of consecutive batches of one group and leader epoch in one file.

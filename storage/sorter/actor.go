@@ -183,6 +183,7 @@ func (s *sorter) onStarted(c *kit.Context) {
 }
 
 func (s *sorter) onTick(c *kit.Context) {
+	s.store.ExpireFresh()
 	s.takeColdReads(c.Now())
 	s.onPoll(c)
 	s.watchDeadline(c)

@@ -161,3 +161,5 @@ func TestOnlyWantedFilesAreSealedAndKept(t *testing.T) {
 		t.Errorf("got kept files %v, and %v after their reuse", k.kept, files)
 	}
 }
+
+func (r *recorder) Offer(uint32, int64, wal.GroupID, []byte, int) {}

@@ -9,6 +9,9 @@ type Entry struct {
 	Type        uint8
 	Data        []byte
 	Sum         Sum // of the end of Data; only Append looks at it
+	// Pins is the size of the buffer that Data is a part of, if this process has verified Data and will never
+	// change it. Otherwise it is 0. Only Append looks at it.
+	Pins int
 }
 
 // HardState has the term, the vote and the commit index that Raft must remember.

@@ -55,14 +55,15 @@ func (s *Shared) AbandonRequests() {
 }
 
 // onReplaced runs beside the hung turn, so it uses only fields that never change. It closes the socket below
-// TLS, whose locks the turn may hold. Requests and replies have no pooled buffers that could be reused.
+// TLS, whose locks the turn may hold. The socket closes first, so that the turn cannot send a buffer that
+// another reply has taken over.
 func (a *Actor) onReplaced() {
 	if a.stop.Err() == nil {
 		a.shared.Metrics.ended.WithLabelValues(endedByFailure).Inc()
 	}
 	a.end()
-	a.holdings.Close()
 	Abort(a.accepted)
+	a.holdings.Close()
 }
 
 // Abort closes a socket with a reset. A parent calls it for a connection that has failed at kit.Started,

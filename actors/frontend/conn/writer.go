@@ -84,68 +84,92 @@ var scratches = sync.Pool{New: func() any { return new([scratchSize]byte) }}
 
 // These limits bound a non-blocking write by the actor.
 const (
-	maxTryBytes  = 64 << 10
-	maxTryFrames = 64
+	maxTryBytes   = 128 << 10
+	maxTryBuffers = 512
+	maxTryFrames  = 64
 	// keptBuffers is how many an idle connection keeps the slice for.
 	keptBuffers = 4
 )
 
 // tryWrite writes as many replies as the socket accepts without blocking, and returns the rest. The actor
-// calls it directly: most replies are small and fit into the socket buffer, and a goroutine and a message
-// would cost more than the write.
+// calls it directly: most replies are small, are in memory, and fit into the socket buffer, and a goroutine
+// and a message would cost more than the write.
 func (w *writer) tryWrite(frames []reply) ([]reply, error) {
-	if w.raw == nil && w.tlsConn == nil || len(frames) > maxTryFrames {
-		return frames, nil
-	}
-	size := 0
-	for i := range frames {
-		size += len(frames[i].Bytes)
-		if len(frames[i].Splices) > 0 || size > maxTryBytes {
-			return frames, nil
+	buffers, fits := w.buffers[:0], (w.raw != nil || w.tlsConn != nil) && len(frames) <= maxTryFrames
+	defer func() {
+		if clear(buffers); cap(buffers) <= keptBuffers {
+			w.buffers = buffers
+		}
+	}()
+	for i, room := 0, int64(maxTryBytes); i < len(frames) && fits; i++ {
+		room -= frames[i].Size()
+		if fits = room >= 0; fits {
+			buffers, fits = appendMemory(buffers, &frames[i].Frame)
 		}
 	}
-	if w.tlsConn != nil {
-		return w.tryWriteTLS(frames)
-	}
-	buffers := w.buffers[:0]
-	for i := range frames {
-		buffers = append(buffers, frames[i].Bytes)
+	switch {
+	case !fits:
+		return frames, nil
+	case w.tlsConn != nil:
+		return w.tryWriteTLS(frames, buffers)
 	}
 	n, err := w.attempt.try(w.raw, buffers)
-	clear(buffers)
-	if cap(buffers) <= keptBuffers {
-		w.buffers = buffers[:0]
+	if w.metrics.bytesOut.Add(float64(n)); n == 0 {
+		return frames, err
 	}
-	w.metrics.bytesOut.Add(float64(n))
-	for len(frames) > 0 && n >= len(frames[0].Bytes) {
-		n -= len(frames[0].Bytes)
-		frames = frames[1:]
+	var rest []byte
+	for _, buffer := range buffers {
+		sent := min(n, len(buffer))
+		rest, n = append(rest, buffer[sent:]...), n-sent
 	}
-	if n > 0 {
-		frames[0].Bytes = frames[0].Bytes[n:]
-	}
-	return frames, err
+	return w.replace(frames, rest, len(rest) == 0), err
 }
 
-// tryWriteTLS is tryWrite for TLS. If encrypted records remain in the transport, it returns the last frame
-// without its bytes, so that the writer's goroutine flushes them.
-func (w *writer) tryWriteTLS(frames []reply) ([]reply, error) {
-	size := 0
-	for i := range frames {
-		n, err := w.tlsConn.Write(frames[i].Bytes)
-		if err != nil {
-			return frames[i:], err
+// appendMemory appends the parts of a frame to buffers, and reports whether all of them are in memory.
+func appendMemory(buffers [][]byte, frame *fetch.Frame) (_ [][]byte, isWhole bool) {
+	from := 0
+	for i := range frame.Splices {
+		splice := &frame.Splices[i]
+		buffers, from = append(buffers, frame.Bytes[from:splice.At]), splice.At
+		for at := int64(0); at < splice.Region.Length; {
+			part := splice.Region.Memory(at)
+			if len(part) == 0 || len(buffers) >= maxTryBuffers {
+				return buffers, false
+			}
+			buffers, at = append(buffers, part), at+int64(len(part))
 		}
-		size += n
 	}
-	w.metrics.bytesOut.Add(float64(size))
+	return append(buffers, frame.Bytes[from:]), true
+}
+
+// replace releases replies that were written at least in part. Unless all is sent, it returns one reply with
+// the remaining bytes in their place.
+func (w *writer) replace(frames []reply, rest []byte, isSent bool) []reply {
+	for i := range frames {
+		frames[i].release(w.large)
+	}
+	if clear(frames); isSent {
+		return nil
+	}
+	frames[0].Bytes = rest
+	return frames[:1]
+}
+
+// tryWriteTLS is tryWrite for TLS. If encrypted records remain in the transport, it returns a reply without
+// bytes, so that the writer's goroutine flushes them.
+func (w *writer) tryWriteTLS(frames []reply, buffers [][]byte) ([]reply, error) {
+	whole := copyBuffers.Get().(*[writeStep]byte) // Each Write makes at least one record.
+	defer copyBuffers.Put(whole)
+	joined := whole[:0]
+	for _, buffer := range buffers {
+		joined = append(joined, buffer...)
+	}
+	if _, err := w.tlsConn.Write(joined); err != nil {
+		return frames, err
+	}
+	w.metrics.bytesOut.Add(float64(len(joined)))
 	empty, err := w.tlsConn.transport.flushNow()
-	if empty {
-		return nil, nil
-	}
-	rest := frames[len(frames)-1:]
-	rest[0].Bytes = nil
-	return rest, err
+	return w.replace(frames, nil, empty), err
 }
 
 // run is the goroutine of one flush. The replies belong to it.

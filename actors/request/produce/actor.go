@@ -188,10 +188,6 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 	if count := len(proposals) - len(refused); count > 1 {
 		together = countdown.New(count)
 	}
-	bytes := 0
-	for i := range proposals {
-		bytes += len(proposals[i].Append.Batch)
-	}
 	for i := range proposals {
 		proposal := &proposals[i]
 		if len(refused) > 0 && refused[0] == proposal.Token {
@@ -202,7 +198,7 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 		call.Send(proposal.Replica.Core, actor, timeout, func(to kit.Address) kit.Request {
 			return group.Propose{
 				Request: proposal.request(), ReplyTo: to, Token: proposal.Token, Together: together,
-				PinsMuch: bytes > group.MaxPinnedBytes,
+				Pins: max(g.requestBytes, cap(proposal.Append.Batch)),
 			}
 		})
 	}

@@ -41,9 +41,10 @@ func Begin(env *request.Env, client request.Client, r *protocol.Request) (*Gathe
 		b.refusal = authorizeWrite(env, client, acl.TransactionalID(transaction.id))
 	}
 	b.gather = &Gather{
-		transaction: transaction,
-		response:    kmsg.NewPtrProduceResponse(),
-		hints:       hints{version: body.Version, listener: client.Listener, env: env},
+		transaction:  transaction,
+		requestBytes: r.Size,
+		response:     kmsg.NewPtrProduceResponse(),
+		hints:        hints{version: body.Version, listener: client.Listener, env: env},
 	}
 	b.gather.response.Version = body.Version
 	b.begin()

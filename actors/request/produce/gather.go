@@ -19,16 +19,17 @@ import (
 // already in the response; the others await replies from their Raft groups. A Gather sends no messages. It
 // belongs to the connection until Writers.Begin gives it to a write actor, and to that actor afterwards.
 type Gather struct {
-	response    *kmsg.ProduceResponse
-	expected    []pendingAppend // by token
-	open        int
-	failed      bool
-	transaction *transaction // nil if there are no transactional batches
-	unvalidated []unvalidated
-	hints       hints
-	slot        uint64        // by which the parent knows the request
-	began       time.Time     // when the write actor got the request
-	timeout     time.Duration // from then on
+	response     *kmsg.ProduceResponse
+	expected     []pendingAppend // by token
+	open         int
+	failed       bool
+	transaction  *transaction // nil if there are no transactional batches
+	unvalidated  []unvalidated
+	hints        hints
+	requestBytes int           // the memory that each of its batches keeps in use
+	slot         uint64        // by which the parent knows the request
+	began        time.Time     // when the write actor got the request
+	timeout      time.Duration // from then on
 }
 
 // pendingAppend tracks one proposed append and points to its entry in the response.
