@@ -221,7 +221,7 @@ func TestIdleCoreKeepsLittle(t *testing.T) {
 	s.run()
 	s.storage(nil)
 	kept := cap(s.log.tail.All()) + cap(s.proposals.waiters.items) + cap(s.proposals.prepared.items) + cap(s.Core.log.appends.items) +
-		cap(s.Core.log.applies.items) + cap(s.proposals.sums)
+		cap(s.Core.log.applies.items) + cap(s.proposals.origins)
 	if s.out != (outbox{}) {
 		t.Error("an idle core keeps the effects it was lent")
 	}

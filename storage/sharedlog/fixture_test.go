@@ -29,6 +29,7 @@ type fixture struct {
 	inject  func(vfs.Op) error
 	log     *wal.WAL
 	epoch   protocol.LeaderEpoch
+	pins    int
 	batches map[wal.GroupID][]batch.Batch
 }
 
@@ -74,7 +75,7 @@ func (f *fixture) write(group wal.GroupID, sizes ...int) {
 		b := batch.Build(batch.Options{BaseOffset: protocol.Offset(n), LeaderEpoch: f.epoch},
 			batch.Record{Timestamp: int64(1000 + n), Value: value})
 		f.batches[group] = append(f.batches[group], b)
-		u.Entries = append(u.Entries, wal.Entry{Term: 1, Index: uint64(n + 1), Data: b})
+		u.Entries = append(u.Entries, wal.Entry{Term: 1, Index: uint64(n + 1), Data: b, Pins: f.pins})
 	}
 	f.update(u)
 }

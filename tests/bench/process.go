@@ -1,8 +1,10 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 )
@@ -20,6 +22,23 @@ func ResetPeak(pid int) error {
 
 // Written returns the bytes that a process has made the system write to disks.
 func Written(pid int) (int64, error) { return readField(procPath(pid, "io"), "write_bytes:", 1) }
+
+// ReadsAndWrites returns the system calls by which a process has read or written a file or a socket.
+func ReadsAndWrites(pid int) (int64, error) {
+	reads, readErr := readField(procPath(pid, "io"), "syscr:", 1)
+	writes, writeErr := readField(procPath(pid, "io"), "syscw:", 1)
+	return reads + writes, errors.Join(readErr, writeErr)
+}
+
+// WakeUps returns how often the running threads of a process have slept, and so were woken.
+func WakeUps(pid int) (sum int64, err error) {
+	threads, err := filepath.Glob(procPath(pid, "task/*/status"))
+	for _, thread := range threads {
+		count, _ := readField(thread, "voluntary_ctxt_switches:", 1) // The thread may have ended.
+		sum += count
+	}
+	return sum, err
+}
 
 func procPath(pid int, file string) string { return fmt.Sprintf("/proc/%d/%s", pid, file) }
 

@@ -377,7 +377,7 @@ func (r *reader) preAuthBody(size int) ([]byte, *cost, error) {
 
 // fillFrame reads into a buffer that grows with the data that has arrived. Its first bytes are held already.
 func (r *reader) fillFrame(held *cost, first, size int) ([]byte, error) {
-	frame := kit.Buffer(first)
+	frame := newFrame(first, size)
 	got := copy(frame, r.head[r.from:r.end])
 	r.from += got
 	for {
@@ -386,32 +386,42 @@ func (r *reader) fillFrame(held *cost, first, size int) ([]byte, error) {
 		}
 		got = len(frame)
 		if got == size {
-			return frame, nil
+			return slices.Clip(frame), nil
 		}
 		next := min(size, growth*got)
 		if err := held.grow(next - got); err != nil {
 			return nil, err
 		}
-		larger := kit.Buffer(next)
+		larger := newFrame(next, size)
 		copy(larger, frame)
 		frame = larger
 	}
 }
 
-// fill reads all of buf.
+// newFrame returns a buffer for n bytes of a request. The last buffer of a large request
+// has room for the start of the next one, which saves a read.
+func newFrame(n, size int) []byte {
+	if n < size || size <= firstStep {
+		return kit.Buffer(n)
+	}
+	return kit.Buffer(n + headSize)[:n]
+}
+
+// fill reads all of buf. What it reads into the spare capacity goes to r.head, which must have been used up.
 func (r *reader) fill(buf []byte) error {
-	for len(buf) > 0 {
-		part := buf[:min(len(buf), readStep)]
-		buf = buf[len(part):]
+	for got := 0; got < len(buf); {
+		step, limit := min(len(buf), got+readStep), min(cap(buf), got+readStep)
 		if err := r.setDeadline(r.settings.MaxStall, 0); err != nil {
 			return err
 		}
-		for got := 0; got < len(part); {
-			n, err := r.socket.Read(part[got:])
-			got += n
-			if err != nil && got < len(part) {
+		for got < step {
+			n, err := r.socket.Read(buf[got:limit])
+			if got += n; err != nil && got < step {
 				return explainTimeout(err, errStalled)
 			}
+		}
+		if got > len(buf) {
+			r.from, r.end = 0, copy(r.head[:], buf[len(buf):got])
 		}
 	}
 	return nil

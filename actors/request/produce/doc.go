@@ -3,7 +3,7 @@
 //	actor     write-<id>
 //	parent    conn-<n>
 //	children  none
-//	owns      the response to one Produce request at a time, its deadline, and the checks that its appends wait for
+//	owns      the response to one request at a time, its deadline, and the checks that its appends wait for
 //	on panic  stopped; the connection responds at once with REQUEST_TIMED_OUT for every partition
 //	loses     the results that it had collected; the records are still written
 //	mailbox   one by one

@@ -42,7 +42,7 @@ func (ws *Writers) Begin(slot uint64, gather *Gather, timeout time.Duration, spa
 		w.address = spawn(kit.Spec{
 			New:   func() kit.Actor { return &Actor{writer: w} },
 			Hang:  kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
-			Brief: true,
+			Brief: true, Queued: true,
 		})
 		return w.address
 	}

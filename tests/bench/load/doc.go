@@ -31,6 +31,8 @@
 //	    R requests a second with N prebuilt batches each, and a consumer that reads only their headers; the
 //	    time from when one was due until it was received
 //	load fill ... -mib N                                      the same batches, as fast as it can
+//	load saturate ... -connections C -in-flight F -groups G [-compression zstd] -for D
+//	    the same from C producers, while G consumers read each batch
 //	load skim -broker ADDRS -topic T -partitions P            that consumer, from the start to the end
 //	load acked -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
 //	    the same without a consumer; the time until a record was acknowledged

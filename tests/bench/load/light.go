@@ -25,9 +25,7 @@ import (
 // broker.
 
 const (
-	// lightInFlight is the default of max.in.flight.requests.per.connection.
-	lightInFlight = 5
-	lightWarmUp   = 500 * time.Millisecond
+	lightWarmUp = 500 * time.Millisecond
 	// These are the positions of fields in a batch.
 	crcAt, attributesAt, sequenceAt = 17, 21, 53
 )
@@ -37,13 +35,16 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // lightStream is the load of one leader. Its requests take the active partitions in turn.
 type lightStream struct {
 	task
-	leader      string
-	led, active []int32
-	perRequest  int
-	requests    int
-	interval    time.Duration // 0: as fast as the broker takes them
-	begun       time.Time
-	took        []time.Duration // of each batch, until the consumer had it
+	leader       string
+	led, active  []int32
+	perRequest   int
+	requests     int
+	inFlight     int
+	pause        func() (goOn bool) // comes before each request, unless it is nil
+	acknowledged func(batches int)  // may be nil
+	interval     time.Duration      // 0: as fast as the broker takes them
+	begun        time.Time
+	took         []time.Duration // of each batch, until the consumer had it
 }
 
 // light sends t.rate requests a second for t.duration, with a consumer of all partitions.
@@ -115,6 +116,7 @@ func (t task) lightStreams() (streams []*lightStream, err error) {
 		if len(active) > 0 {
 			streams = append(streams, &lightStream{
 				task: t, leader: leader, led: led, active: active, perRequest: min(t.perRequest, len(active)),
+				inFlight: t.inFlight,
 			})
 		}
 	}
@@ -139,9 +141,10 @@ func (s *lightStream) produce() error {
 	request.Version, request.Acks, request.TimeoutMillis = produceVersion, -1, 60_000
 	partitions := make([]kmsg.ProduceRequestTopicPartition, s.perRequest)
 	request.Topics = []kmsg.ProduceRequestTopic{{Topic: s.topic, Partitions: partitions}}
-	window := make(chan struct{}, lightInFlight)
+	window, unanswered := make(chan struct{}, s.inFlight), make(chan struct{}, s.inFlight)
 	send := func() error {
-		for number := range s.requests {
+		defer close(unanswered)
+		for number := 0; number < s.requests && (s.pause == nil || s.pause()); number++ {
 			for i, body := range bodies {
 				sent := number*s.perRequest + i
 				binary.BigEndian.PutUint32(body[sequenceAt:], uint32(sent/len(s.active)*s.batchRecords()))
@@ -150,13 +153,14 @@ func (s *lightStream) produce() error {
 			}
 			sleepUntil(s.due(number))
 			window <- struct{}{}
+			unanswered <- struct{}{}
 			if err := conn.send(request); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	return together(send, func() error { return s.receiveAcknowledgements(conn, window) })
+	return together(send, func() error { return s.receiveAcknowledgements(conn, window, unanswered) })
 }
 
 // prebuild gets a producer id, and returns the batches of a request.
@@ -172,12 +176,15 @@ func (s *lightStream) prebuild(conn *lightConn) (bodies []batch.Batch, err error
 		}
 	}
 	records, values := make([]batch.Record, s.batchRecords()), randomValues(s.record)
+	options := batch.Options{Producer: &batch.Producer{ID: response.ProducerID, Epoch: response.ProducerEpoch}}
+	if s.compression == "zstd" {
+		options.Codec, values = batch.Zstd, jsonValues(len(records), s.record)
+	}
 	for i := range records {
 		records[i] = batch.Record{Timestamp: time.Now().UnixMilli(), Value: values[i%len(values)]}
 	}
-	producer := &batch.Producer{ID: response.ProducerID, Epoch: response.ProducerEpoch}
 	for range s.perRequest {
-		bodies = append(bodies, batch.Build(batch.Options{Producer: producer}, records...))
+		bodies = append(bodies, batch.Build(options, records...))
 	}
 	return bodies, err
 }
@@ -189,8 +196,8 @@ func sleepUntil(due time.Time) {
 	}
 }
 
-func (s *lightStream) receiveAcknowledgements(conn *lightConn, window <-chan struct{}) error {
-	for range s.requests {
+func (s *lightStream) receiveAcknowledgements(conn *lightConn, window, unanswered <-chan struct{}) error {
+	for range unanswered {
 		response := kmsg.ProduceResponse{Version: produceVersion}
 		if err := conn.receive(&response); err != nil {
 			return err
@@ -200,7 +207,9 @@ func (s *lightStream) receiveAcknowledgements(conn *lightConn, window <-chan str
 				return fmt.Errorf("produce to partition %d: %w", p.Partition, err)
 			}
 		}
-		<-window
+		if <-window; s.acknowledged != nil {
+			s.acknowledged(s.perRequest)
+		}
 	}
 	return nil
 }

@@ -23,6 +23,7 @@ type task struct {
 	mib, record   int
 	passes        int
 	connections   int
+	inFlight      int
 	duration      time.Duration
 
 	acks, compression  string
@@ -55,6 +56,7 @@ var commands = map[string]func(task) (any, error){
 	"behind":   behind,
 	"light":    light,
 	"fill":     fill,
+	"saturate": saturate,
 	"skim":     skim,
 	"first":    first,
 	"probe":    probe,
@@ -89,7 +91,7 @@ func run(args []string) error {
 	flags.IntVar(&t.connections, "connections", 1, "connections")
 	flags.DurationVar(&t.duration, "for", time.Second, "how long")
 	flags.StringVar(&t.acks, "acks", "all", "all or 1")
-	flags.StringVar(&t.compression, "compression", "none", "none or lz4")
+	flags.StringVar(&t.compression, "compression", "none", "none or lz4; for the light client, none or zstd")
 	flags.BoolVar(&t.spread, "spread", false, "give each record to the next partition, not each batch")
 	flags.IntVar(&t.batch, "batch", 0, "most bytes in a batch; 0: as many as the client likes")
 	flags.Float64Var(&t.rate, "rate", 1000, "records per second")
@@ -98,6 +100,7 @@ func run(args []string) error {
 	flags.IntVar(&t.lagMiB, "lag-mib", 0, "MiB that a consumer may be behind the producers; 0: no consumer")
 	flags.IntVar(&t.active, "active", 0, "how many of the first partitions get batches; 0: all")
 	flags.IntVar(&t.perRequest, "per-request", 1, "batches in a request")
+	flags.IntVar(&t.inFlight, "in-flight", 5, "requests that a light producer has in flight")
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

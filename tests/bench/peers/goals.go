@@ -137,7 +137,7 @@ var goals = append([]goal{
 	{"10 x the partitions: shutdown", "growth-partitions", "shutdown ratio", "", "", maxGrowth},
 	{"10 x the partitions: start", "growth-partitions", "start ratio", "", "", maxGrowth},
 	{"10 x the partitions: recovery", "growth-partitions", "start after kill ratio", "", "", maxGrowth},
-}, notWorseGoals()...)
+}, append(floodGoals(), notWorseGoals()...)...)
 
 // notWorseGoals bound figures by those of the last release, which -before names, within the tolerance.
 func notWorseGoals() (all []goal) {
@@ -200,7 +200,7 @@ func evaluateGoals(goals []goal, rows []row) []goalResult {
 			})
 		}
 	}
-	return all
+	return append(floodMeans(rows), all...)
 }
 
 func find(rows []row, scenario, figure string) *row {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -120,5 +121,20 @@ func TestSetsRunOnlyTheSystemsThatTheyCompare(t *testing.T) {
 				t.Errorf("%s in %s: got %q, want %q", name, list, got[name], want)
 			}
 		}
+	}
+}
+
+func TestTheMeanOfTheFloodsNeedsAllOfThem(t *testing.T) {
+	var rows []row
+	for i, f := range lightFloods {
+		if got := floodMeans(rows); len(got) > 0 {
+			t.Fatalf("got %+v from %d floods", got, i)
+		}
+		rate := []float64{1, 9}[i%2]
+		rows = append(rows, row{Scenario: "rf3-flood-" + f.name, Figure: "rate",
+			Ratios: map[string]ratio{kafkaName: {spread: spread{rate, rate, rate}}}})
+	}
+	if got := floodMeans(rows); len(got) != 1 || math.Abs(got[0].Now.Median-3) > 1e-9 || !got[0].Reached {
+		t.Errorf("got %+v, want a mean of 3", got)
 	}
 }

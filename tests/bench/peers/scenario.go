@@ -128,8 +128,8 @@ var latencyMetrics = []metric{
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
 	readScenarios(), catchUpScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
-	everydayScenarios(),
-	sustainedScenarios(), clusterCPUScenarios(), clusterScenarios(), slowScenarios(), groupCommitScenarios(),
+	everydayScenarios(), lightScenarios("", single), sustainedScenarios(), clusterCPUScenarios(),
+	lightScenarios("rf3-", threeNodes), clusterScenarios(), slowScenarios(), groupCommitScenarios(),
 	dedicatedScenarios(), []scenario{hungDiskScenario}, steadyScenarios())
 
 // base is the case that the other floods differ from in one thing.

@@ -39,6 +39,8 @@ var costs = []struct {
 	{"bytes sorted for a byte produced, batches of 256 KiB", virtual(sortedBytes(256 << 10)), 0},
 	{"bytes read for a byte fetched, batches of 16 KiB", readBytes(16 << 10), 0},
 	{"bytes read for a byte fetched, batches of 256 KiB", readBytes(256 << 10), 0},
+	{"bytes read for a byte fetched at the end of the log", virtual(freshReadBytes), 0},
+	{"actors spawned for a produce", virtual(produceSpawns), 0},
 	{"messages for a produce", virtual(produceMessages), 0},
 	{"messages for each waiting reader", virtual(readerMessages), 0},
 	{"bytes allocated for a produce and a fetch of 1 partition", virtual(allocatedBytes(1)), allocationTolerance},

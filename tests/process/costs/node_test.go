@@ -21,10 +21,10 @@ const topic = "orders"
 // countedNode is a single node that counts its work.
 type countedNode struct {
 	*testcluster.Node
-	t                          *testing.T
-	registry                   *prometheus.Registry
-	topicID                    [16]byte
-	messages, syncs, readBytes atomic.Int64
+	t                                  *testing.T
+	registry                           *prometheus.Registry
+	topicID                            [16]byte
+	messages, spawns, syncs, readBytes atomic.Int64
 }
 
 // startNode starts a node, and creates the topic unless partitions is 0.
@@ -32,7 +32,11 @@ func startNode(t *testing.T, partitions int32, configure ...func(*testcluster.No
 	n := &countedNode{t: t, registry: prometheus.NewRegistry()}
 	testcluster.Start(t, 1, append(configure, func(node *testcluster.Node) {
 		n.Node, node.Metrics, node.Inject = node, n.registry, n.countOperation
-		node.Trace = func(kit.Address, any) { n.messages.Add(1) }
+		node.Trace = func(_ kit.Address, message any) {
+			if n.messages.Add(1); message == any(kit.Started{}) {
+				n.spawns.Add(1)
+			}
+		}
 	})...)
 	if partitions > 0 {
 		request := kmsg.NewPtrCreateTopicsRequest()

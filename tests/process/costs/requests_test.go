@@ -53,3 +53,15 @@ func allocatedBytes(partitions int32) measurement {
 		})
 	}
 }
+
+func produceSpawns(t *testing.T) float64 {
+	n := startNode(t, 1)
+	return increase(&n.spawns, n.producer(smallValue))
+}
+
+func freshReadBytes(t *testing.T) float64 {
+	const size = 16 << 10
+	n := startNode(t, 1)
+	produce, consumer := n.producer(size), n.reader(1)
+	return increase(&n.readBytes, func() { deliver(produce, consumer) }) / size
+}

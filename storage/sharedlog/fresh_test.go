@@ -1,0 +1,97 @@
+package sharedlog
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// withReader returns a fixture whose group 1 has one batch and a reader.
+func withReader(t *testing.T) *fixture {
+	f := newFixture(t)
+	f.pins = 1
+	f.write(1, 10)
+	if !f.consume(0, 0) {
+		t.Fatal("a batch was kept before its group had a reader")
+	}
+	return f
+}
+
+// consume checks the bytes of group 1 from an offset on, without the last few, and reports whether a file was read.
+func (f *fixture) consume(from, omitted int) (hasRead bool) {
+	f.t.Helper()
+	f.inject = func(op vfs.Op) error {
+		hasRead = hasRead || op.Kind == vfs.OpRead
+		return nil
+	}
+	want := slices.Concat(f.batches[1][from:]...)
+	want = want[:len(want)-omitted]
+	p, err := f.fetched(protocol.Offset(from), len(want))
+	f.must(err)
+	defer p.Close()
+	var sent []byte
+	for part := p.Memory(0); len(part) > 0; part = p.Memory(int64(len(sent))) {
+		sent = append(sent, part...)
+	}
+	if !hasRead && !bytes.Equal(sent, want) || !bytes.Equal(f.sendAll(p), want) {
+		f.t.Fatalf("got other bytes than the %d from offset %d on", len(want), from)
+	}
+	return hasRead
+}
+
+func TestFreshBatchesAreSentFromMemory(t *testing.T) {
+	f, sizes := withReader(t), []int{1, 300, tinyBytes, SendBytes}
+	for range 200 {
+		f.pins = 1 + f.rng.IntN(2)<<20
+		f.write(1, sizes[f.rng.IntN(len(sizes))])
+		f.write(2, 100)
+		if f.consume(1+f.rng.IntN(len(f.batches[1])-1), f.rng.IntN(50)) {
+			t.Fatal("a file was read")
+		}
+	}
+	if len(f.fresh.list) != 200 || !f.consume(0, 0) {
+		t.Errorf("got %d fresh batches, want neither the first one nor those of group 2", len(f.fresh.list))
+	}
+}
+
+func TestAReplacedFreshBatchIsNotSent(t *testing.T) {
+	f := withReader(t)
+	f.write(1, 100, 100)
+	f.batches[1], f.epoch, f.pins = f.batches[1][:1], 1, 0 // A new leader sends its own.
+	f.write(1, 100)
+	if !f.consume(1, 0) {
+		t.Error("a batch that was not offered came from memory")
+	}
+}
+
+func TestFreshBatchesStayWithinTheirBudgetAndExpire(t *testing.T) {
+	const limit = 256 << 10
+	f := withReader(t)
+	f.LimitBuffers(limit)
+	for range 100 {
+		if f.write(1, 5000); f.buffers.used.Load() > limit/freshShare {
+			t.Fatalf("got %d bytes in use", f.buffers.used.Load())
+		}
+	}
+	if f.ExpireFresh(); f.consume(100, 0) || !f.consume(1, 0) {
+		t.Error("want the newest batch from memory, and the oldest from a file")
+	}
+	f.ExpireFresh()
+	f.ExpireFresh()
+	if f.write(1, 100); f.buffers.used.Load() != 0 {
+		t.Errorf("got %d bytes in use without a reader", f.buffers.used.Load())
+	}
+}
+
+func TestAFreshBatchPinsNoLargeRequest(t *testing.T) {
+	f := withReader(t)
+	request := make([]byte, 1<<20)
+	f.Offer(1, 1<<20, wal.GroupID(1), request[:100], len(request))
+	if &f.fresh.list[0].data[0] == &request[0] {
+		t.Error("got a part of the request, want a copy")
+	}
+}
