@@ -29,12 +29,12 @@ func TestAWriteActorTakesTheNextRequestUntilItIsIdleOrFails(t *testing.T) {
 				t.Fatalf("request %d: got %v", i, code)
 			}
 			time.Sleep(700 * time.Millisecond)
-			for _, name := range writersIn(s.system.Tree()) {
+			for _, name := range writersIn(s.System.Tree()) {
 				seen[name] = true
 			}
 		}
 		time.Sleep(2 * time.Second)
-		if left := writersIn(s.system.Tree()); len(seen) != 2 || len(left) > 0 {
+		if left := writersIn(s.System.Tree()); len(seen) != 2 || len(left) > 0 {
 			t.Errorf("got the actors %v and then %v, want two and then none", seen, left)
 		}
 	})
