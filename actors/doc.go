@@ -91,19 +91,19 @@
 //	├─ registryhttp            HTTP listener of the schema registry
 //	├─ listener-<name>         accepts connections
 //	│  └─ conn-<n>             serves one Kafka connection, and responds in request order
-//	│     ├─ write-<id>        collects the results of one produce request, and owns its deadline
+//	│     ├─ write-<id>        collects the results of one produce request at a time
 //	│     ├─ fetch-<id>        serves the fetch requests of the connection
 //	│     ├─ share-<id>        serves the share fetches and acknowledgements of the connection
 //	│     └─ call-<id>         serves one request that waits for other actors or for the disk
 //	├─ local                   serves actors of the same process, without a socket
-//	│  ├─ write-<id>           collects the results of one produce request, and owns its deadline
+//	│  ├─ write-<id>           collects the results of one produce request at a time
 //	│  ├─ call-<id>            serves one request that waits for other actors or for the disk
 //	│  └─ pull-<id>            decodes the records of one Fetch or Watch
 //	│     └─ fetch-<id>        reads those records, and waits for new ones
 //	├─ producer                writes the records that the embedding program sends
 //	├─ tunnel                  accepts Kafka connections from the embedding program and the console
 //	│  └─ conn-<n>             serves one such connection, with children as below a listener, such as:
-//	│     ├─ write-<id>        collects the results of one produce request, and owns its deadline
+//	│     ├─ write-<id>        collects the results of one produce request at a time
 //	│     └─ call-<id>         serves one request that waits for other actors or for the disk
 //	├─ console                 queues the searches of console users
 //	│  └─ search-<n>           runs one step of a record search

@@ -87,23 +87,28 @@ func (s *Store) ExpireFresh() {
 }
 
 // takeFresh notes that a group has a reader. If all its batches are fresh, it gives their pieces in list
-// that memory, and returns true.
+// that memory, and returns true. They count towards the budget until Close, since they may expire before.
 func (p *Pieces) takeFresh(group wal.GroupID, batches []Batch, list []piece) bool {
 	f := &p.store.fresh
 	if st, until := p.store.streams.get(group), f.round.Load()+2; st != nil && st.readUntil.Load() != until {
 		st.readUntil.Store(until)
 	}
-	if !f.fill(batches, list) {
+	cost := f.fill(batches, list)
+	if cost == 0 || !p.store.buffers.take(cost) {
+		for i := range list {
+			list[i].data = nil
+		}
 		return false
 	}
+	p.fresh += cost
 	for len(list) > 0 {
 		list = list[max(p.joinTiny(list), 1):]
 	}
 	return true
 }
 
-// fill sets the data of all pieces, or of none.
-func (f *freshBatches) fill(batches []Batch, list []piece) bool {
+// fill sets the data of the pieces, and returns their cost. That is 0 if a batch is not fresh.
+func (f *freshBatches) fill(batches []Batch, list []piece) (cost int64) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	rest := f.list
@@ -112,14 +117,12 @@ func (f *freshBatches) fill(batches []Batch, list []piece) bool {
 		at, found := slices.BinarySearchFunc(rest, placeOf(b.file.sequence, b.position),
 			func(one freshBatch, place uint64) int { return cmp.Compare(one.place, place) })
 		if !found {
-			for j := range i {
-				list[j].data = nil
-			}
-			return false
+			return 0
 		}
-		list[i].data, rest = rest[at].data[list[i].position-b.position:][:list[i].size], rest[at+1:]
+		list[i].data = rest[at].data[list[i].position-b.position:][:list[i].size]
+		cost, rest = cost+rest[at].cost, rest[at+1:]
 	}
-	return true
+	return cost
 }
 
 // joinTiny copies the first pieces into one buffer as far as they are tiny, and returns their number.

@@ -95,3 +95,22 @@ func TestAFreshBatchPinsNoLargeRequest(t *testing.T) {
 		t.Error("got a part of the request, want a copy")
 	}
 }
+
+func TestUnsentFreshBatchesCountTowardsTheBudget(t *testing.T) {
+	const limit, size = 256 << 10, 5000
+	f, held := withReader(t), 0
+	f.LimitBuffers(limit)
+	var unsent []*Pieces
+	for i := 1; i < 200; i++ {
+		f.write(1, size)
+		p, err := f.fetched(protocol.Offset(i), len(f.batches[1][i]))
+		f.must(err)
+		unsent, held = append(unsent, p), held+len(p.Memory(0))
+	}
+	for _, p := range unsent {
+		p.Close()
+	}
+	if held < limit/2 || held > limit || f.buffers.used.Load() != f.fresh.bytes {
+		t.Errorf("got %d bytes held, and then %d in use", held, f.buffers.used.Load())
+	}
+}

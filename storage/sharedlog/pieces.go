@@ -45,6 +45,7 @@ type Pieces struct {
 	list    []piece
 	handles []*handle
 	buffers []*[]byte
+	fresh   int64 // bytes of the budget; see takeFresh
 
 	deferred   int64        // bytes; see deferred.go
 	returned   atomic.Int64 // the end of the bytes that readDeferred has returned
@@ -287,8 +288,9 @@ func (p *Pieces) Close() {
 	for _, buffer := range p.buffers {
 		p.store.buffers.put(buffer)
 	}
-	if len(p.buffers) > 0 {
-		p.buffers, p.list = nil, nil
+	if len(p.buffers) > 0 || p.fresh > 0 {
+		p.store.buffers.used.Add(-p.fresh)
+		p.buffers, p.list, p.fresh = nil, nil, 0
 	}
 	for _, h := range p.handles {
 		p.store.handles.release(h)

@@ -35,11 +35,19 @@ func (s *Store) LimitBuffers(bytes int64) { s.buffers.limit = bytes }
 
 func sizeClass(size int) int { return bits.Len(uint((size - 1) / smallestBuffer)) }
 
+// take reserves bytes, unless the budget is used up.
+func (b *sendBuffers) take(bytes int64) bool {
+	if b.used.Add(bytes) > b.limit {
+		b.used.Add(-bytes)
+		return false
+	}
+	return true
+}
+
 // get returns a buffer of at least that size, or nil if the budget is used up.
 func (b *sendBuffers) get(size int) *[]byte {
 	class := sizeClass(size)
-	if size = smallestBuffer << class; b.used.Add(int64(size)) > b.limit {
-		b.used.Add(-int64(size))
+	if size = smallestBuffer << class; !b.take(int64(size)) {
 		return nil
 	}
 	if buffer, found := bufferPools[class].Get().(*[]byte); found {

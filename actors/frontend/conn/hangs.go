@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/produce"
 )
 
 var (
@@ -36,8 +37,11 @@ func (a *Actor) onAbandon(c *kit.Context) {
 		return
 	}
 	for number := a.pipeline.slots.first; number < a.pipeline.slots.next; number++ {
-		p := a.pipeline.slots.get(number)
-		if p != nil && !a.children.isFetcher(p.child) && c.Now().Sub(p.since) >= abandonAfter {
+		switch p := a.pipeline.slots.get(number); {
+		case p == nil || a.children.isFetcher(p.child) || c.Now().Sub(p.since) < abandonAfter:
+		case p.gather != nil:
+			p.child.Tell(produce.Abandon{Slot: number})
+		default:
 			p.child.Tell(request.Abandon{})
 		}
 	}

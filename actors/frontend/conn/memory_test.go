@@ -108,7 +108,7 @@ func TestProduceRequestsBurstWhileTheBrokerHasRoom(t *testing.T) {
 		r.sasl.state = saslComplete
 		var costs []*cost
 		for _, held, err := r.body(size); err == nil; _, held, err = r.body(size) {
-			costs = append(costs, held)
+			costs, r.from = append(costs, held), r.end // On this socket, each read begins a request.
 		}
 		if int64(len(costs)) != one.want || broker.Used() != (one.others+one.want)*size {
 			t.Errorf("%+v: got %d requests, and %d bytes in the broker's budget", one, len(costs), broker.Used())

@@ -84,7 +84,7 @@ var scratches = sync.Pool{New: func() any { return new([scratchSize]byte) }}
 
 // These limits bound a non-blocking write by the actor.
 const (
-	maxTryBytes   = 128 << 10
+	maxTryBytes   = small // Larger replies hold a share of a budget until they are sent.
 	maxTryBuffers = 512
 	maxTryFrames  = 64
 	// keptBuffers is how many an idle connection keeps the slice for.
@@ -97,7 +97,9 @@ const (
 func (w *writer) tryWrite(frames []reply) ([]reply, error) {
 	buffers, fits := w.buffers[:0], (w.raw != nil || w.tlsConn != nil) && len(frames) <= maxTryFrames
 	defer func() {
-		if clear(buffers); cap(buffers) <= keptBuffers {
+		clear(w.buffers[:cap(w.buffers)]) // buffers may have outgrown it
+		if cap(buffers) <= keptBuffers {
+			clear(buffers)
 			w.buffers = buffers
 		}
 	}()

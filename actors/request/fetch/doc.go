@@ -36,7 +36,8 @@
 // applied.
 //
 // A response refers to regions of the log. Large batches go from the page cache to the socket, and small ones
-// from the buffers in which they were verified. The actor is spawned by actors/frontend/conn.
+// from the buffers in which they were verified, like all batches that have just arrived. The actor is spawned
+// by actors/frontend/conn.
 //
 // This package is not part of the supported API.
 package fetch

@@ -49,8 +49,12 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onProposed(c, m)
 	case confirmed:
 		a.answer(c, group.Proposed(m))
-	case expired, request.Abandon:
+	case expired:
 		a.onExpired(c)
+	case Abandon:
+		if m.Slot == a.gather.slot {
+			a.onExpired(c)
+		}
 	case kit.Stopped:
 		a.onStopped()
 	}

@@ -9,7 +9,7 @@
 //	mailbox   one by one
 //	blocks    when it is stopped during schema validation, until the current record is decoded
 //	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, confirmed, again,
-//	          verify, expired, request.Abandon
+//	          verify, expired, Abandon
 //	sends     interbroker.Ask; metadata.Submit; group.Propose with group.AwaitMinISR; Verified and Done to
 //	          its parent
 //

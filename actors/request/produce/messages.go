@@ -29,6 +29,12 @@ type Done struct {
 	idle *writer // nil unless the actor takes another request
 }
 
+// Abandon ends a request as its deadline would. An actor that has gone on to another request ignores it.
+type Abandon struct{ Slot uint64 }
+
+// IsReply implements kit.Reply: the actor may have stopped meanwhile.
+func (Abandon) IsReply() {}
+
 // verify makes an idle actor begin a request whose appends are not verified yet.
 type verify struct{}
 
