@@ -26,6 +26,7 @@ type Mem struct {
 	inodes   int64 // 0 means no limit
 	names    int64 // files and directories, without the root
 	copies   int64 // how often Recopy was called
+	now      func() time.Time
 }
 
 // memNode is a file or, when names is set, a directory.
@@ -59,7 +60,16 @@ type nameEdit struct {
 }
 
 // NewMem returns an empty file system without a size limit.
-func NewMem() *Mem { return &Mem{id: memCount.Add(1), root: newMemDir(), locks: map[*memNode]bool{}} }
+func NewMem() *Mem {
+	return &Mem{id: memCount.Add(1), root: newMemDir(), locks: map[*memNode]bool{}, now: time.Now}
+}
+
+// SetClock makes files take their times from now, for a simulation with a clock of its own.
+func (m *Mem) SetClock(now func() time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.now = now
+}
 
 // memCount numbers the file systems in memory.
 var memCount atomic.Uint64
@@ -135,7 +145,7 @@ func (m *Mem) open(op, name string, writable, create bool) (*memFile, error) {
 		if !m.takeInode() {
 			return nil, pathError(op, name, syscall.ENOSPC)
 		}
-		node = &memNode{links: 1, modified: time.Now()}
+		node = &memNode{links: 1, modified: m.now()}
 		change(nameEdit{dir, base, node})
 	case node.isDir():
 		return nil, pathError(op, name, syscall.EISDIR)

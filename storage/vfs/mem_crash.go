@@ -24,7 +24,7 @@ func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 	defer m.mu.Unlock()
 	c := crash{rng: rng, survives: map[*nameChange]bool{}, copies: map[*memNode]*memNode{}}
 	clone := NewMem()
-	clone.capacity, clone.inodes, clone.copies = m.capacity, m.inodes, m.copies
+	clone.capacity, clone.inodes, clone.copies, clone.now = m.capacity, m.inodes, m.copies, m.now
 	clone.root = c.node(m.root)
 	clone.used, clone.names = usedBy(clone.root), int64(len(c.copies)-1)
 	return clone

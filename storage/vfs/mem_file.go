@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"slices"
 	"syscall"
-	"time"
 
 	"github.com/chronik-go/chronik/internal/liveness"
 )
@@ -232,7 +231,7 @@ func (f *memFile) change(c contentChange) {
 	before := f.node.content.allocated()
 	f.node.content.apply(c)
 	f.node.writes = append(f.node.writes, c)
-	f.node.modified = time.Now()
+	f.node.modified = f.fs.now()
 	if f.node.links > 0 {
 		f.fs.used += f.node.content.allocated() - before
 	}

@@ -40,7 +40,13 @@ type disk struct {
 func newDisk() *disk { return &disk{mem: vfs.NewMem(), walWrites: map[string]int64{}} }
 
 // begin hands the disk to a new process and fences off earlier ones.
-func (d *disk) begin() {
+func (d *disk) begin(now func() time.Time) {
+	d.mem.SetClock(now) // Retention takes the time of the file for a segment without timestamps.
+	for _, sized := range d.sized {
+		if sized.mem != nil {
+			sized.mem.SetClock(now)
+		}
+	}
 	d.number++
 	d.until, d.gone, d.fail, d.faulted = 0, false, nil, d.full
 }

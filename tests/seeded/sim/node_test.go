@@ -131,7 +131,7 @@ func (n *node) start() {
 	n.process, l.observer = l, sharedlogtest.NewObserver()
 	l.extra = newListener(fmt.Sprint("node-", n.id, extraPort))
 	n.maybeChangeFile()
-	n.disk.begin()
+	n.disk.begin(func() time.Time { return w.scheduler.now })
 	w.log("node %d starts (%d)", n.id, n.starts)
 	settings := n.settings()
 	settings.PeerSecret = config.NoPeerSecret // The network is simulated.
