@@ -22,7 +22,7 @@ type shareSession struct {
 	node       processID
 	places     []history.Place
 	epoch      int32         // of the session: counts its requests
-	at         time.Duration // until when the session was there for certain
+	at         time.Duration // when the last answered request was sent
 	hand       []held
 }
 
@@ -52,7 +52,8 @@ func (s *shareSession) enter() {
 	})
 }
 
-// over hears that the connection has ended. If a request was under way, it may have been long ago for the node.
+// over hears that the connection has ended. The node may have ended it at any time since the last answered
+// request was sent, as it does when a password changes.
 func (s *shareSession) over() {
 	k := s.worker
 	k.shareGroup.excuse(s.name, s.at, k.shareGroup.now()+time.Second)
@@ -66,16 +67,14 @@ func (s *shareSession) over() {
 // say sends a request of the session.
 func (s *shareSession) say(r kmsg.Request, answer func(response kmsg.Response, when shares.Span)) {
 	sent := s.worker.shareGroup.now()
-	s.at = sent
 	s.epoch++
 	s.send(r, func(response kmsg.Response) {
-		s.at = s.worker.shareGroup.now()
 		if s.world.options.hangs && hasLostSession(response) { // The session's actor has failed.
-			s.at = sent
 			s.hangUp()
 			return
 		}
-		answer(response, shares.Span{From: sent, To: s.at})
+		s.at = sent
+		answer(response, shares.Span{From: sent, To: s.worker.shareGroup.now()})
 	})
 }
 
@@ -91,7 +90,6 @@ func hasLostSession(response kmsg.Response) bool {
 func (s *shareSession) then(after time.Duration, f func()) {
 	s.worker.next(after, func() {
 		if s.socket != nil && !s.socket.over {
-			s.at = s.worker.shareGroup.now()
 			f()
 		}
 	})
