@@ -36,7 +36,8 @@ func everydayScenarios() []scenario {
 		small.scenario("light-rf3", threeNodes),
 		keyed.scenario("keyed", single), keyed.scenario("keyed-slow-disk", slowDisk),
 		alone.scenario("light-p1", single), amongIdle.scenario("light-idle-p1000", single),
-		transactionScenario("commits", single), transactionScenario("commits-slow-disk", slowDisk),
+		transactionScenario("commits", single, 1), transactionScenario("commits-64", single, manyConnections),
+		transactionScenario("commits-slow-disk", slowDisk, 1),
 	}
 }
 
@@ -156,19 +157,20 @@ func (s *system) perRequest(ctx context.Context, load func() (requests int, err 
 	return got, errors.Join(beforeErr, err, afterErr)
 }
 
-func transactionScenario(name string, on testbed) scenario {
+func transactionScenario(name string, on testbed, producers int) scenario {
 	return scenario{
-		name: name, about: "franz-go commits one transaction with one record after the other", on: on,
+		name: name, about: fmt.Sprintf("%d x franz-go commits transactions of one record", producers), on: on,
 		metrics: []metric{
 			{figure: "rate", unit: "commits/s", higherIsBetter: true}, {figure: requestCPU, unit: "µs"},
 			{figure: requestSyncs},
 		},
 		run: func(ctx context.Context, b *bench, s *system) (figures, error) {
-			return b.onTopic(ctx, s, 1, func(topic string) (figures, error) {
+			partitions := min(producers, base.partitions)
+			return b.onTopic(ctx, s, partitions, func(topic string) (figures, error) {
 				var commits stats.RoundTrips
 				got, err := s.perRequest(ctx, func() (int, error) {
 					err := runClient(ctx, &commits, s.client, "transact", "-broker", s.seeds(), "-topic", topic,
-						"-for", b.duration)
+						"-for", b.duration, "-connections", producers, "-partitions", partitions)
 					return commits.Requests, err
 				})
 				got["rate"] = commits.Rate()

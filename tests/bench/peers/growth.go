@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	stats "github.com/chronik-go/chronik/tests/bench"
@@ -88,49 +86,18 @@ func joinMembers(ctx context.Context, b *bench, s *system, scale int) (figures, 
 	if err := s.createTopic(ctx, joiningTopic, members); err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(s.addrs...))
+	g, err := newConsumerGroup(ctx, s, joiningTopic, members, members)
+	defer g.close()
 	if err != nil {
 		return nil, err
 	}
-	defer client.Close()
-	// The first heartbeat creates the offsets topic, and fails until the coordinator has loaded it.
-	err = retry(ctx, "first heartbeat", func(ctx context.Context) error {
-		_, err := heartbeat(ctx, client, joiningTopic, members, 0)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	epochs := make([]int32, members)
 	begun := time.Now()
 	for range 2 {
-		err := inParallel(members, manyConnections, func(i int) (err error) {
-			epochs[i], err = heartbeat(ctx, client, joiningTopic, i, epochs[i])
-			return err
-		})
-		if err != nil {
+		if err := g.beat(ctx, 0); err != nil {
 			return nil, err
 		}
 	}
 	return figures{"time": millisecondsSince(begun)}, nil
-}
-
-// heartbeat sends a ConsumerGroupHeartbeat and returns the new member epoch. Epoch 0 joins the group.
-func heartbeat(
-	ctx context.Context, client *kgo.Client, group string, member int, epoch int32,
-) (int32, error) {
-	r := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	r.Group, r.MemberID, r.MemberEpoch = group, fmt.Sprintf("member-%d", member), epoch
-	if epoch == 0 {
-		r.RebalanceTimeoutMillis = int32(waitTimeout / time.Millisecond)
-		r.SubscribedTopicNames = []string{joiningTopic}
-		r.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-	}
-	response, err := r.RequestWith(ctx, client)
-	if err != nil {
-		return 0, fmt.Errorf("heartbeat of %s in %s: %w", r.MemberID, group, err)
-	}
-	return response.MemberEpoch, kerr.ErrorForCode(response.ErrorCode)
 }
 
 // listGroups measures the median time of nine ListGroups requests.

@@ -94,8 +94,9 @@ func (b *bench) java(ctx context.Context, class string, args ...string) error {
 	return nil
 }
 
-// loggingName is the file that says how Kafka logs.
-const loggingName = "log4j2.properties"
+// loggingName is the file that says how Kafka logs. Under Log4j's default name, the Java producer would find
+// it beside its source, and mix its log with its results.
+const loggingName = "broker-logging.properties"
 
 // floodName is the source of the Java producer, which lies beside it.
 const floodName = "Flood.java"

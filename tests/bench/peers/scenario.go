@@ -128,9 +128,9 @@ var latencyMetrics = []metric{
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
 	readScenarios(), catchUpScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
-	everydayScenarios(), lightScenarios("", single), sustainedScenarios(), clusterCPUScenarios(),
-	lightScenarios("rf3-", threeNodes), clusterScenarios(), slowScenarios(), groupCommitScenarios(),
-	dedicatedScenarios(), []scenario{hungDiskScenario}, steadyScenarios())
+	everydayScenarios(), lightScenarios("", single), largeGroupScenarios(), sustainedScenarios(),
+	clusterCPUScenarios(), lightScenarios("rf3-", threeNodes), clusterScenarios(), slowScenarios(),
+	groupCommitScenarios(), dedicatedScenarios(), []scenario{hungDiskScenario}, steadyScenarios())
 
 // base is the case that the other floods differ from in one thing.
 var base = flood{record: 1024, partitions: 6, acks: "all", compression: "none"}

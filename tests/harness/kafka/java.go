@@ -22,7 +22,7 @@ const bench = "../../bench/kafka"
 func JVM(classes string, program ...string) []string {
 	return append([]string{
 		"-Xmx1g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmn256m",
-		"-Dlog4j2.configurationFile=" + filepath.Join(bench, "log4j2.properties"), "-cp", classes,
+		"-Dlog4j2.configurationFile=" + filepath.Join(bench, "broker-logging.properties"), "-cp", classes,
 	}, program...)
 }
 

@@ -128,7 +128,7 @@ func (ns *kafka) start(id int32) error {
 	}
 	defer func() { _ = output.Close() }() // the process has its own
 	command := exec.Command("sh", "-c", guarded, "sh", "java", "-Xmx512m", "-XX:TieredStopAtLevel=1",
-		"-Dlog4j2.configurationFile="+filepath.Join(filepath.Dir(pom), "log4j2.properties"),
+		"-Dlog4j2.configurationFile="+filepath.Join(filepath.Dir(pom), "broker-logging.properties"),
 		"-cp", ns.jars, "kafka.Kafka", settings)
 	command.Stdout, command.Stderr = output, output
 	input, err := command.StdinPipe()
