@@ -224,6 +224,10 @@ func (r *Replica) GroupLacksTarget() bool {
 	return want != nil && status != nil && status.Lacks(*want)
 }
 
+// hasReaders reports whether anybody waits for the next append, alone or among the idle partitions of a
+// fetch.
+func (r *Replica) hasReaders() bool { return r.watched.Load() || r.changes.Watchers() > 0 }
+
 // wake tells the replica's actor that the high watermark moved, if anybody waits.
 //
 // No wake-up is lost: the machine publishes the view and then reads watched; the actor sets watched and

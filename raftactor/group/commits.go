@@ -21,8 +21,9 @@ type Commit struct {
 //	sent, and probes the follower      the follower is not in takers, or leadership or membership is changing
 //	replaced by a Commit               otherwise
 //
-// Beyond maxCommitTurns in a tick, the Clock holds the newest Commit back until the next tick: the next
-// entries usually arrive sooner. Only follower fetches notice the delay.
+// After maxCommitTurns, the Clock holds the newest Commit back until the next tick, and sends those of all
+// groups in one message. The next entries often arrive sooner. Only readers of a follower notice the delay,
+// so the count begins again with each tick while there are any, and otherwise when the group has been idle.
 type commitNotifier struct {
 	raft      *raftNode
 	log       *replicaLog
@@ -31,17 +32,20 @@ type commitNotifier struct {
 	out       *outbox
 
 	prompt bool              // never hold a Commit back
-	turns  int               // turns in this tick that have sent a Commit
+	turns  int               // that have sent a Commit
+	sentAt uint64            // the time of the last of them
+	isRead bool              // A follower has reported readers since then.
 	kept   []*raftpb.Message // the empty MsgApps of this turn
 	// takers are the followers whose last message was a plain acknowledgement, and to which no
 	// message is known to be lost since. The slice is replaced, never changed.
 	takers []uint64
 
-	newest Commit // on a follower: the newest that has arrived
+	newest     Commit      // on a follower: the newest that has arrived
+	hasReaders func() bool // see CoreConfig
 }
 
-// maxCommitTurns is how many turns per tick send a Commit without delay. A single admin request, or the start
-// of a node, causes far fewer.
+// maxCommitTurns is how many turns send a Commit without delay. A single admin request, or the start of a
+// node, causes far fewer.
 const maxCommitTurns = 10
 
 // keeps reports whether a MsgApp is empty, and is kept until the end of the turn. Any MsgApp replaces the one
@@ -60,6 +64,7 @@ func (k *commitNotifier) keeps(m *raftpb.Message) bool {
 func (k *commitNotifier) noteResponse(m *raftpb.Message) {
 	switch kind := m.GetType(); {
 	case isPlainAcknowledgement(m):
+		k.isRead = k.isRead || flagsOf(m)&flagHasReaders != 0
 		if !slices.Contains(k.takers, m.GetFrom()) {
 			k.takers = append(slices.Clip(k.takers), m.GetFrom())
 		}
@@ -94,7 +99,7 @@ func (k *commitNotifier) sendHeartbeat(replica uint64) {
 
 // flush sends or replaces the empty appends at the end of a turn. isSteady is false while leadership or
 // membership is changing.
-func (k *commitNotifier) flush(isSteady bool) {
+func (k *commitNotifier) flush(now uint64, isSteady bool) {
 	if len(k.kept) == 0 {
 		return
 	}
@@ -107,7 +112,10 @@ func (k *commitNotifier) flush(isSteady bool) {
 		return probes
 	})
 	if len(replaced) > 0 {
-		k.turns++
+		if now > k.sentAt && k.isRead || now >= k.sentAt+idleWorkTicks {
+			k.turns = 0
+		}
+		k.turns, k.sentAt, k.isRead = k.turns+1, now, false
 		out.Commit, out.CommitTo = k.commit(), k.takers // A held Commit replaces the one before, so all get it.
 		out.HoldCommit = !k.prompt && k.turns > maxCommitTurns
 		if !out.HoldCommit && len(replaced) < len(k.takers) {

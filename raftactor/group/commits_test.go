@@ -32,6 +32,24 @@ func TestCommitsGoAlongWithEntries(t *testing.T) {
 	}
 }
 
+func TestOnlyReadersOrAPauseMakeCommitsPromptAgain(t *testing.T) {
+	for name, test := range map[string]struct {
+		hasReaders    bool
+		pause, behind int
+	}{
+		"busy": {false, 1, 1}, "readers": {true, 1, 0}, "pause": {false, idleWorkTicks, 0},
+	} {
+		c := quiescentThree(t)
+		c.replica(2).core.commitNotifier.hasReaders = func() bool { return test.hasReaders }
+		c.write(maxCommitTurns, 10)
+		c.elapse(test.pause)
+		c.write(1, 10)
+		if got := int(c.replica(1).core.log.last - c.replica(2).core.log.applied); got != test.behind {
+			t.Errorf("%s: the follower is %d behind, want %d", name, got, test.behind)
+		}
+	}
+}
+
 func TestCommitWaitsForTheEntriesThatItHasOvertaken(t *testing.T) {
 	c := quiescentThree(t)
 	leader, late := c.replica(1), c.replica(3)

@@ -41,6 +41,8 @@ type CoreConfig struct {
 	Want *Want
 	// Prompt sends each new commit index to the followers at once, even under load; see commitNotifier.
 	Prompt bool
+	// HasReaders reports whether readers wait for the next commit of this replica. It may be nil.
+	HasReaders func() bool
 	// Tails bounds the entries that all groups of the node keep in memory for lagging peers. If it is nil,
 	// only the limits per group apply.
 	Tails *TailBudget
@@ -153,9 +155,10 @@ func (c *Core) connectParts(config CoreConfig) {
 	c.quiescence = quiescence{raft: node, log: log, members: members, out: out}
 	c.proposals = proposals{raft: node, log: log, members: members, out: out}
 	c.snapshotTransfer = snapshotTransfer{raft: node, log: log, members: members}
-	c.retention = retention{raft: node, log: log, members: members, local: log.last}
+	c.retention = retention{raft: node, log: log, members: members, pinning: log.last}
 	c.commitNotifier = commitNotifier{
 		raft: node, log: log, members: members, retention: &c.retention, out: out, prompt: config.Prompt,
+		hasReaders: config.HasReaders,
 	}
 	c.witnesses = witnessReplication{raft: node, log: log, members: members, retention: &c.retention, out: out}
 	c.isr = isr{raft: node, log: log, members: members, witnesses: &c.witnesses, out: out}

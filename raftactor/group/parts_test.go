@@ -52,7 +52,8 @@ func newLowerParts(t *testing.T, voters ...uint64) *lowerParts {
 	return p
 }
 
-// lead makes the replica the leader of term 2. Its first entry, 11, is durable here and at the followers given.
+// lead makes the replica the leader of term 2. Its first entry, 11, is durable here and at the followers
+// given.
 func (p *lowerParts) lead(followers ...uint64) *lowerParts {
 	p.raft.campaign()
 	p.settle()
@@ -218,11 +219,11 @@ func TestRetentionKeepsEntriesThatAreNotApplied(t *testing.T) {
 func TestCommitNotifierReplacesOnlyTheEmptyAppendsOfTakers(t *testing.T) {
 	p := newLowerParts(t, 1, 2, 3).lead(2, 3)
 	k := &commitNotifier{raft: p.raft, log: p.log, members: p.members, retention: new(retention), out: p.out}
-	k.noteResponse(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(uint64(2)), Vote: takesCommits})
+	k.noteResponse(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(uint64(2)), Vote: withoutReaders})
 	for _, to := range []uint64{2, 3} {
 		k.keeps(&raftpb.Message{To: &to, Index: new(p.log.last)})
 	}
-	k.flush(true)
+	k.flush(0, true)
 	out := p.out.next
 	if len(out.Send) != 1 || out.Send[0].GetTo() != 3 || !slices.Equal(out.CommitTo, []uint64{2}) {
 		t.Errorf("got %+v, want an append for 3 and a Commit for 2", out)

@@ -58,7 +58,12 @@ type prepared struct {
 type origin struct {
 	sum  wal.Sum
 	pins int
+	// ownsMemory says that the entry is known to fill most of the buffer that it pins.
+	ownsMemory bool
 }
+
+// requestOverhead is about the size of a request without its entries.
+const requestOverhead = 128
 
 // Propose takes requests in order. Each is answered exactly once: in the effects of this turn if it is
 // refused, by the applier once it is applied, or in the effects of the turn in which leadership is lost.
@@ -128,7 +133,8 @@ func (ps *proposals) offer(p *Propose) {
 		ps.pending.count++
 		ps.pending.bytes += int64(len(r.Data))
 		ps.preparedBytes += int64(len(r.Data))
-		ps.push(prepared{r.Data, origin{r.Sum, p.Pins}, waiter})
+		ownsMemory := p.Pins > 0 && p.Pins <= len(r.Data)+len(r.Data)/8+requestOverhead
+		ps.push(prepared{r.Data, origin{r.Sum, p.Pins, ownsMemory}, waiter})
 	case r.Wait:
 		waiter.Wait, waiter.Answer = true, r.Answer
 		ps.push(prepared{waiter: waiter})
@@ -184,8 +190,10 @@ func (c *Core) submit() {
 	}
 	if c.proposals.entriesPrepared > 0 {
 		c.handleReady(c.proposals.stepProposal())
+		if slices.ContainsFunc(c.proposals.origins, func(o origin) bool { return !o.ownsMemory }) {
+			c.retention.pinning = max(c.retention.pinning, c.log.last)
+		}
 		c.proposals.origins = emptied(c.proposals.origins)
-		c.retention.local = max(c.retention.local, c.log.last)
 	}
 	c.proposals.registerWaiters()
 	c.drainReady() // what this brought up may end the leadership, which the next Prepare must know

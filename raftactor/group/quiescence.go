@@ -45,7 +45,7 @@ func (c *Core) Advance(now uint64) {
 	if now == c.now {
 		return
 	}
-	c.now, c.commitNotifier.turns = now, 0
+	c.now = now
 	if !c.raft.leading {
 		return
 	}

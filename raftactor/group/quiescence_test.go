@@ -123,7 +123,8 @@ func TestCommitThatIsLostIsAskedFor(t *testing.T) {
 	}
 }
 
-// Each phase of the samples and of raft's clock is tried, in a group that stays busy and in one that does not.
+// Each phase of the samples and of raft's clock is tried, in a group that stays busy and in one that does
+// not.
 func eachPhase(t *testing.T, third uint64, test func(c *cluster, traffic func())) {
 	for phase := range 2 * electionTicks {
 		c := quiescentGroup(t, 1, 2, third)
@@ -162,7 +163,7 @@ func TestLateAcknowledgementDoesNotRestartTheLagCheck(t *testing.T) {
 		c.elapse(late)
 		leader.step(&raftpb.Message{
 			Type: raftpb.MsgAppResp.Enum(), From: new(uint64(2)), To: new(uint64(1)), Term: new(leader.core.raft.term),
-			Index: new(leader.core.log.last - 1), Vote: takesCommits,
+			Index: new(leader.core.log.last - 1), Vote: withoutReaders,
 		})
 		leader.run()
 		c.within(max(0, isrSampleTicks-late), 2*isrSampleTicks-late, "the follower has left the ISR", func() bool {

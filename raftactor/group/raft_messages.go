@@ -13,6 +13,7 @@ import (
 //	MsgApp             Vote             the leader's entries up to this index are old    tail_trim.go
 //	  to a witness     Entries          have no data, except for membership changes      witness.go
 //	MsgAppResp         Vote             flagTakesCommits                                 commits.go
+//	                                    flagHasReaders                                   commits.go
 //	                                    flagWakesLeader                                  quiescence.go
 //	MsgHeartbeat       Commit           is also a sample for the age of entries          tail_trim.go
 //	                                    beyond its log: an abstainer enters a new term   abstention.go
@@ -90,10 +91,23 @@ const (
 	// flagAwaitsAppend marks the response to a heartbeat of a follower that has had no append from its leader
 	// since it started. A late acknowledgement of its previous process may have ended the leader's probe.
 	flagAwaitsAppend
+	// flagHasReaders marks the acknowledgements of a follower at which readers wait for the next commit.
+	flagHasReaders
 )
 
-// takesCommits is shared by all acknowledgements, and never changes.
-var takesCommits = new(uint64(flagTakesCommits))
+// All acknowledgements share these values, which never change. setFlags would allocate.
+var (
+	withoutReaders = new(uint64(flagTakesCommits))
+	withReaders    = new(uint64(flagTakesCommits | flagHasReaders))
+)
+
+// acknowledgementFlags returns the Vote field of a follower's MsgAppResp.
+func (k *commitNotifier) acknowledgementFlags() *uint64 {
+	if k.hasReaders != nil && k.hasReaders() {
+		return withReaders
+	}
+	return withoutReaders
+}
 
 func setFlags(response *raftpb.Message, flags uint64) { response.Vote = &flags }
 

@@ -41,7 +41,7 @@ func (c *Core) finishTurn() {
 	c.maybeCampaign()
 	c.announce()
 	c.proposals.answerMinISRWaiters(&c.isr)
-	c.commitNotifier.flush(c.raft.leading && !c.holdsProposals())
+	c.commitNotifier.flush(c.now, c.raft.leading && !c.holdsProposals())
 	c.witnesses.flush()
 	c.abstention.showFloor()
 }
@@ -156,7 +156,7 @@ func (c *Core) deliver(responses []*raftpb.Message) {
 	for _, r := range responses {
 		if r.GetTo() != c.replica {
 			if r.GetType() == raftpb.MsgAppResp {
-				r.Vote = takesCommits // setFlags would allocate
+				r.Vote = c.commitNotifier.acknowledgementFlags()
 			}
 			c.log.attachCommit(r)
 			c.out.send(r)

@@ -28,7 +28,8 @@ import (
 // The data of a proposed entry is a slice of the request that brought it, and pins that whole buffer: a
 // hundred bytes for a quiet partition may pin megabytes that went to busy ones. So such an entry is copied
 // when it becomes old, and then uses only the memory that is counted for it. Entries that were loaded from
-// the WAL are copied too. An entry from a peer has memory of its own from the start; see package wire.
+// the WAL are copied too. An entry from a peer has memory of its own from the start (see package wire), and
+// so has one that fills its request.
 
 // retention trims the tail by the table above. It never trims an entry that is not applied.
 //
@@ -45,7 +46,7 @@ type retention struct {
 	sampledAt uint64 // on a leader: the time of the last sample
 	seen      uint64 // the index at the last sample
 	old       uint64 // the index at the sample before that
-	local     uint64 // highest index that was proposed here or loaded; later entries came from peers
+	pinning   uint64 // Entries after this index have memory of their own.
 	// excess is set on a leader whose tail has been above its share since the group was last idle. The tails of
 	// the followers probably are too.
 	excess bool
@@ -75,7 +76,7 @@ func (r *retention) ageTo(index uint64) {
 	}
 	r.old = index
 	r.trim()
-	r.log.tail.Detach(before, min(index, r.local))
+	r.log.tail.Detach(before, min(index, r.pinning))
 }
 
 // ageAll makes all applied entries of an idle leader old. It reports whether the followers have something to

@@ -186,6 +186,24 @@ func TestFollowerCopiesOnlyLoadedEntries(t *testing.T) {
 	}
 }
 
+func TestOnlyAnEntryThatPinsMoreThanItselfIsCopied(t *testing.T) {
+	const size = 1000
+	for pins, isCopied := range map[int]bool{0: true, size + requestOverhead: false, 2 * size: true} {
+		c := threeOn(t)
+		c.token++
+		c.open[c.token] = "wait"
+		leader := c.replica(1)
+		leader.core.Propose([]Propose{{Request: strings.Repeat("x", size), Token: c.token, Pins: pins}})
+		leader.run()
+		c.flow()
+		data := func() *byte { return &leader.core.log.tail.All()[len(leader.core.log.tail.All())-1].Data[0] }
+		before := data()
+		if c.rest(); data() != before != isCopied {
+			t.Errorf("an entry that pins %d bytes: want it copied: %t", pins, isCopied)
+		}
+	}
+}
+
 func TestOldEntryDoesNotHoldItsRequest(t *testing.T) {
 	c := threeOn(t)
 	c.write(1, 100)

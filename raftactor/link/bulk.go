@@ -37,7 +37,7 @@ func (s *session) appends(group wal.GroupID) *wire.Outbox {
 	return s.bulk[(uint64(group)*golden>>32)*uint64(len(s.bulk))>>32]
 }
 
-// bulkConn is a connection of a session for appends or for large calls. The heartbeats of the control
+// bulkConn is the connection of one outbox of a session. The heartbeats of the control
 // connection say nothing about it, so it has pings of its own: one at a time, after anything was sent. A ping
 // may wait behind much data, so the peer also reports that bytes arrive, with pongs of number 0.
 type bulkConn struct {
@@ -51,7 +51,7 @@ type bulkConn struct {
 	checks     atomic.Int64 // since the ping was due, or bytes have arrived
 }
 
-// openBulk gives the outboxes of appends and of large calls a connection each, all at once. The connections
+// openBulk gives each outbox of a session a connection, all at once. The connections
 // end with the session, which the peer has given a number.
 func (d *dialer) openBulk(s *session, to endpoint, number uint64) error {
 	late := time.AfterFunc(d.timeout, func() {
@@ -77,6 +77,7 @@ func (d *dialer) openBulk(s *session, to endpoint, number uint64) error {
 		open(outbox, wire.ForAppends)
 	}
 	open(s.aside, wire.ForCalls)
+	open(s.control, wire.ForAppends)
 	opening.Wait()
 	return context.Cause(s.ctx)
 }

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
+	"github.com/chronik-go/chronik/internal/rawio"
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
@@ -119,7 +120,7 @@ func (c *connection) open(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if socket = WithRawIO(socket); c.answered != nil {
+	if socket = rawio.Wrap(socket); c.answered != nil {
 		socket = observedSocket{socket, c.answered}
 	}
 	c.socket.Store(&socket)

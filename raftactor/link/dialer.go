@@ -84,8 +84,9 @@ func (d *dialer) serve(parent context.Context) error {
 	r := &reader{session: s, peer: d.peer, to: d.to}
 	var others sync.WaitGroup
 	beat := wire.Beat{Time: pings, Items: func() []wire.Item { return d.peer.beat(s) }}
-	s.control.Add(s.ping())
-	others.Go(func() { d.write(s, s.control, beat, control) })
+	firstPing := wire.NewOutbox(controlQueue)
+	firstPing.Add(s.ping())
+	others.Go(func() { d.write(s, firstPing, beat, control) })
 	for _, b := range s.bulkConns {
 		d.serveBulk(r, b, &others)
 	}

@@ -30,10 +30,11 @@
 // peer delays only its own writers, and the messages of one sender keep the order of the outbox.
 //
 // Each node dials each other, and each connection is used in one direction, except for pongs and answers.
-// Pings and all small messages use the control connection, so they never wait behind data, and may overtake
-// it. Appends use Options.Connections bulk connections, each group always the same one. Calls and answers
-// above 64 KiB have one more (bulk.go). All connections of a link end together. A peer that accepts no bulk
-// connections gets two more streams on the control connection instead. Package wire has the formats.
+// The control connection has the hello, the pings and small answers. Everything else uses bulk connections
+// (bulk.go), which need fewer goroutines and copies than gRPC. All small messages share one, so they never
+// wait behind data, and may overtake it. Appends use Options.Connections more, each group always the same
+// one, and calls and answers above 64 KiB have the last. All connections of a link end together. Package wire
+// has the formats.
 //
 // A tunnel (Peers.Tunnel) is a byte stream to a peer that ends with the link. The tunnels to one peer share a
 // further connection, which exists only while there are any. Each has its own flow-control window.

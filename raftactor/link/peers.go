@@ -84,7 +84,7 @@ func NewPeers(self *Self, options Options) *Peers {
 	if options.Connections <= 0 {
 		options.Connections = defaultConnections()
 	}
-	options.Connections = min(options.Connections, wire.MaxBulkConnections)
+	options.Connections = min(options.Connections, wire.MaxBulkConnections-1) // One is for small messages.
 	p := &Peers{
 		self: self, options: options, heartbeatScheduler: heartbeatScheduler{virtual: options.Dial != nil},
 	}

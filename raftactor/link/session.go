@@ -14,7 +14,7 @@ import (
 
 // Limits of the outboxes, in bytes.
 const (
-	controlQueue = 16 << 20 // of the control stream, whose messages are small
+	controlQueue = 16 << 20 // of small messages
 	asideQueue   = maxBody  // of large calls
 )
 
@@ -26,7 +26,7 @@ type session struct {
 	cancel  context.CancelCauseFunc
 	over    atomic.Bool // The connection is lost, and the actor is being told.
 
-	control   *wire.Outbox
+	control   *wire.Outbox   // all small messages
 	bulk      []*wire.Outbox // appends; see appends
 	aside     *wire.Outbox   // large calls
 	bulkConns []*bulkConn    // none over a Transport

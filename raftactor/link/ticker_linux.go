@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/chronik-go/chronik/internal/rawio"
 )
 
 // timerfdTicker ticks on a Linux timerfd. A Go timer would be up to a millisecond late and wake the process
@@ -41,7 +43,7 @@ func newTicker(first, every time.Duration) (ticker, error) {
 func (m *timerfdTicker) wait() bool {
 	count := make([]byte, 8)
 	return nil == m.raw.Read(func(file uintptr) bool {
-		_, err := rawIO(unix.SYS_READ, file, count)
+		_, err := rawio.Read(file, count)
 		return err != unix.EAGAIN
 	})
 }

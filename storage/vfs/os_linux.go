@@ -3,12 +3,12 @@ package vfs
 import (
 	"io"
 	"sync"
-	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/chronik-go/chronik/internal/liveness"
+	"github.com/chronik-go/chronik/internal/rawio"
 )
 
 // maxVectors is IOV_MAX: the kernel takes no more buffers in one call.
@@ -67,13 +67,23 @@ func advance(buffers [][]byte, n int) ([][]byte, int) {
 	return buffers, n
 }
 
+// briefWrite is the size up to which a write to the page cache is shorter than a change of threads.
+const briefWrite = 64 << 10
+
+// pwritev takes vectors from vectorPool, which are on the heap and so never move.
 func (f *osFile) pwritev(vectors []unix.Iovec, offset int64) (int, error) {
 	liveness.Advance()
+	call, size := unix.Syscall6, 0
+	for i := 0; i < len(vectors) && size <= briefWrite; i++ {
+		if size += int(vectors[i].Len); size > briefWrite {
+			call = rawio.Blocking
+		}
+	}
 	var n int
 	var failed error
 	err := f.raw.Control(func(fd uintptr) {
 		failed = ignoreInterrupts(func() error {
-			written, _, errno := unix.Syscall6(unix.SYS_PWRITEV, fd, uintptr(unsafe.Pointer(&vectors[0])),
+			written, _, errno := call(unix.SYS_PWRITEV, fd, uintptr(unsafe.Pointer(&vectors[0])),
 				uintptr(len(vectors)), uintptr(offset), uintptr(offset>>32), 0)
 			if errno != 0 {
 				return errno
@@ -97,7 +107,12 @@ func (f *osFile) pwritev(vectors []unix.Iovec, offset int64) (int, error) {
 func (f *osFile) Sync() error {
 	var failed error
 	err := f.control(func(fd int) {
-		failed = ignoreInterrupts(func() error { return syscall.Fdatasync(fd) })
+		failed = ignoreInterrupts(func() error {
+			if _, _, errno := rawio.Blocking(unix.SYS_FDATASYNC, uintptr(fd), 0, 0, 0, 0, 0); errno != 0 {
+				return errno
+			}
+			return nil
+		})
 	})
 	if err == nil {
 		err = failed

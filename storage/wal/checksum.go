@@ -59,19 +59,24 @@ func derivedCRC(seed uint32, header, payload []byte, known Sum) uint32 {
 // between the two.
 func joinCRC(first, second, length uint32) uint32 {
 	for k := 0; length > 0; k++ {
-		if length&1 != 0 {
-			first = times(first, powers[k])
+		if digit := uint8(length); digit != 0 {
+			first = times(powers[k][digit], first)
 		}
-		length >>= 1
+		length >>= 8
 	}
 	return first ^ second
 }
 
-// powers[k] is x to the power of 8 * 2^k, modulo the polynomial of CRC-32C.
-var powers = func() (p [32]uint32) {
-	p[0] = 1 << (31 - 8)
-	for k := 1; k < len(p); k++ {
-		p[k] = times(p[k-1], p[k-1])
+// powers[k][n] is x to the power of 8 * n * 256^k, modulo the polynomial of CRC-32C.
+var powers = func() (p [4][256]uint32) {
+	const one = 1 << 31
+	step := uint32(one >> 8)
+	for k := range p {
+		power := uint32(one)
+		for n := range p[k] {
+			p[k][n], power = power, times(power, step)
+		}
+		step = power
 	}
 	return p
 }()

@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/actors/request/share"
 	"github.com/chronik-go/chronik/internal/holdings"
+	"github.com/chronik-go/chronik/internal/rawio"
 	"github.com/chronik-go/chronik/internal/slotpool"
 )
 
@@ -138,8 +139,8 @@ func newActor(shared *Shared, socket net.Conn, config *ListenerConfig) *Actor {
 	shared.open(&settings)
 	boundSocket(socket, settings.SocketBytes)
 	accepted := socket
-	if config.TLS != nil {
-		socket = secure(accepted, config.TLS)
+	if socket = rawio.Wrap(accepted); config.TLS != nil {
+		socket = secure(socket, config.TLS)
 	}
 	a := &Actor{
 		shared: shared, settings: settings, config: config, accepted: accepted, socket: socket,

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/chronik-go/chronik/internal/rawio"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -112,11 +113,7 @@ type attempt struct {
 }
 
 func (a *attempt) write(socket uintptr) bool {
-	if len(a.buffers) == 1 {
-		a.n, a.err = unix.Write(int(socket), a.buffers[0])
-	} else {
-		a.n, a.err = unix.Writev(int(socket), a.buffers)
-	}
+	a.n, a.err = rawio.Writev(socket, a.buffers)
 	return true
 }
 
@@ -128,11 +125,11 @@ func (a *attempt) try(socket syscall.RawConn, buffers [][]byte) (n int, err erro
 	a.buffers = buffers
 	waitErr := socket.Write(a.call)
 	a.buffers = nil
-	n, err = max(a.n, 0), a.err
+	n, err = a.n, a.err
 	switch {
 	case waitErr != nil:
 		return 0, waitErr
-	case err == unix.EAGAIN || err == unix.EINTR:
+	case err == unix.EAGAIN:
 		return n, nil
 	}
 	return n, err

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/rawio"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -85,7 +86,7 @@ var scratches = sync.Pool{New: func() any { return new([scratchSize]byte) }}
 // These limits bound a non-blocking write by the actor.
 const (
 	maxTryBytes   = small // Larger replies hold a share of a budget until they are sent.
-	maxTryBuffers = 512
+	maxTryBuffers = 256
 	maxTryFrames  = 64
 	// keptBuffers is how many an idle connection keeps the slice for.
 	keptBuffers = 4
@@ -377,6 +378,9 @@ func (f *flush) step() error {
 }
 
 func (f *flush) push() error {
+	if socket, is := f.socket.(rawio.VectorWriter); is {
+		return socket.WriteVectors(f.pending)
+	}
 	pending := f.pending
 	if _, err := pending.WriteTo(f.socket); err != nil || f.tlsConn == nil {
 		return err

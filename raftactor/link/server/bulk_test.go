@@ -105,7 +105,7 @@ func (f *faulty) Write(b []byte) (int, error) {
 	return f.Conn.Write(b)
 }
 
-// faultyPair returns linked nodes, and the control connection and the three bulk connections of the link.
+// faultyPair returns linked nodes, and the control connection and the four bulk connections of the link.
 func faultyPair(t *testing.T) (a, b *node, conns []*faulty) {
 	w, dialled := inMemory(t), make(chan *faulty, 64)
 	a, b, _ = w.pair(connections(2), func(_ *server.Config, o *link.Options) {
@@ -122,15 +122,15 @@ func faultyPair(t *testing.T) (a, b *node, conns []*faulty) {
 	for time.Sleep(time.Second); len(dialled) > 0; {
 		conns = append(conns, <-dialled)
 	}
-	if len(conns) != 4 {
-		t.Fatalf("got %d connections, want 4", len(conns))
+	if len(conns) != 5 {
+		t.Fatalf("got %d connections, want 5", len(conns))
 	}
 	return a, b, conns
 }
 
 func TestEachConnectionThatFailsEndsTheLink(t *testing.T) {
 	const stall = 4*link.DefaultSilence + 2*link.BeatEvery
-	for i := range 4 {
+	for i := range 5 {
 		for _, fault := range []string{"closed", "stalled in use", "stalled while idle"} {
 			t.Run(fmt.Sprint(i, " ", fault), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
@@ -144,6 +144,7 @@ func TestEachConnectionThatFailsEndsTheLink(t *testing.T) {
 						for group := range wal.GroupID(8) {
 							a.peers.Send(2, group, []*raftpb.Message{appendTo(1, 10)})
 						}
+						a.peers.SendCommit(2, wire.Commit{})
 						a.peers.Link(2).Tell(link.Call{Body: make([]byte, 2*wire.Large), ReplyTo: a.returned.Address})
 					default:
 						within = 15*time.Second + stall

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/rawio"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
@@ -30,7 +31,7 @@ var (
 	errJoining  = errors.New("the node is still asking to join a cluster")
 )
 
-// rawIOListener wraps each accepted connection with link.WithRawIO.
+// rawIOListener wraps each accepted connection with rawio.Wrap.
 type rawIOListener struct{ net.Listener }
 
 // Accept implements net.Listener.
@@ -39,7 +40,7 @@ func (l rawIOListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return link.WithRawIO(socket), nil
+	return rawio.Wrap(socket), nil
 }
 
 // serve accepts connections until the server is stopped. gRPC's own goroutines serve them.

@@ -7,10 +7,11 @@ import (
 	"io"
 	"net"
 
+	"github.com/chronik-go/chronik/internal/rawio"
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 )
 
-// MaxBulkConnections bounds the connections for appends from one node to another.
+// MaxBulkConnections bounds the connections ForAppends from one node to another.
 const MaxBulkConnections = 64
 
 // BulkPreface begins a bulk connection in place of the preface of HTTP/2, and is as long.
@@ -18,7 +19,7 @@ const BulkPreface = secret.BulkPreface
 
 // The uses of a bulk connection, in the Group of its Request.
 const (
-	ForAppends = iota
+	ForAppends = iota // also for small messages
 	ForCalls
 )
 
@@ -33,11 +34,6 @@ const (
 	lengthBytes = 4
 )
 
-// VectorWriter is a socket that writes many buffers with one system call.
-type VectorWriter interface {
-	WriteVectors(buffers net.Buffers) error
-}
-
 // Conn carries frames over a bulk connection. gRPC would copy each byte once at the sender and twice at the
 // receiver; Conn writes entries from the sender's memory and reads them into their final place. One goroutine
 // may receive while others send.
@@ -51,14 +47,14 @@ type Conn struct {
 
 	// sending holds a value during a write. Waiting for a mutex would stop the virtual time of testing/synctest.
 	sending chan struct{}
-	out     *bufio.Writer // nil for a VectorWriter
+	out     *bufio.Writer // nil for a rawio.VectorWriter
 }
 
 // NewConn returns the Conn of a socket whose handshakes and preface are done.
 func NewConn(socket net.Conn) *Conn {
 	c := &Conn{socket: socket, limit: maxFirstFrame, sending: make(chan struct{}, 1)}
 	c.in = bufio.NewReaderSize(readFunc(c.read), connBuffer)
-	if _, is := socket.(VectorWriter); !is {
+	if _, is := socket.(rawio.VectorWriter); !is {
 		c.out = bufio.NewWriterSize(socket, connBuffer)
 	}
 	return c
@@ -90,7 +86,7 @@ func (c *Conn) SendMsg(message any) error {
 	c.sending <- struct{}{}
 	defer func() { <-c.sending }()
 	if c.out == nil {
-		return c.socket.(VectorWriter).WriteVectors(buffers)
+		return c.socket.(rawio.VectorWriter).WriteVectors(buffers)
 	}
 	if _, err := buffers.WriteTo(c.out); err != nil {
 		return err

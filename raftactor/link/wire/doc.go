@@ -18,12 +18,13 @@
 //
 // # Bulk connections
 //
-// Appends, and calls and answers above 64 KiB, have connections of their own, because everything on one
-// stream waits for the end of a frame. They use the same port, and the same TLS or secret, but no gRPC: after
-// BulkPreface, each frame follows its length (4 bytes, big-endian).
+// Appends, small messages, and calls and answers above 64 KiB have connections of their own, because
+// everything on one stream waits for the end of a frame. They use the same port, and the same TLS or secret,
+// but no gRPC: after BulkPreface, each frame follows its length (4 bytes, big-endian).
 //
 //	connection   from the node that dials          from the node that is dialed
-//	ForAppends   Request, then Raft, Ping          Refuse or Join, then Pong
+//	ForAppends   Request, then Ping, and what      Refuse or Join, then Pong
+//	             follows the Greet on Control
 //	ForCalls     Request, then Call, Ping          Refuse or Join, then Pong, Return
 //
 // The Request is sealed. It has the number of the session, the use as its group, and the instance of the

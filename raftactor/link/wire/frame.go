@@ -30,16 +30,24 @@ type Frame struct {
 // small is the size up to which bodies are copied into one buffer, which is cheaper than passing a reference.
 const small = 1 << 10
 
+// smallBodies bounds such a buffer, which may stay almost empty in a frame of large bodies.
+const smallBodies = 8 * small
+
 // bodies gathers the bodies of a frame: references to large ones, copies of small ones.
 type bodies struct {
 	out     mem.BufferSlice
 	pending []byte
 	size    int
+	most    int // an upper bound of the final size
 }
 
 func (b *bodies) add(body []byte) {
 	b.size += len(body)
 	if len(body) <= small {
+		if len(body) > cap(b.pending)-len(b.pending) {
+			b.flush()
+			b.pending = make([]byte, 0, min(max(b.most-b.size, 0)+len(body), smallBodies))
+		}
 		b.pending = append(b.pending, body...)
 		return
 	}
@@ -50,7 +58,7 @@ func (b *bodies) add(body []byte) {
 func (b *bodies) flush() {
 	if len(b.pending) > 0 {
 		b.out = append(b.out, mem.SliceBuffer(b.pending))
-		b.pending = nil
+		b.pending = b.pending[len(b.pending):]
 	}
 }
 
@@ -59,12 +67,12 @@ const maxPrefix = 1 + 4
 
 // encode returns the frame. Large bodies are not copied.
 func (f *Frame) encode() (mem.BufferSlice, error) {
-	room := maxPrefix
+	room, bodies := maxPrefix, bodies{out: make(mem.BufferSlice, 1, 2+len(f.Items))}
 	for i := range f.Items {
-		room += f.Items[i].heads()
+		heads := f.Items[i].heads()
+		room, bodies.most = room+heads, bodies.most+f.Items[i].size()-heads
 	}
 	b := make([]byte, maxPrefix, room)
-	bodies := bodies{out: make(mem.BufferSlice, 1, 2+len(f.Items))}
 	for i := range f.Items {
 		b = appendItem(b, &bodies, &f.Items[i])
 	}

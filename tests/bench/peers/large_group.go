@@ -164,7 +164,8 @@ func (g *consumerGroup) heartbeat(ctx context.Context, client *kgo.Client, numbe
 	if m.epoch, m.hasReported = response.MemberEpoch, response.Assignment == nil; !m.hasReported {
 		m.owns = nil
 		for _, t := range response.Assignment.Topics {
-			m.owns = append(m.owns, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: t.TopicID, Partitions: t.Partitions})
+			owned := kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: t.TopicID, Partitions: t.Partitions}
+			m.owns = append(m.owns, owned)
 		}
 	}
 	return kerr.ErrorForCode(response.ErrorCode)

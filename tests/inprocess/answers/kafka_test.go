@@ -42,8 +42,8 @@ type kafka struct {
 	processes []*process
 }
 
-// process is a program that gets the signal that is written to its input, and is killed when that ends, which it
-// does with this program at the latest.
+// process is a program that gets the signal that is written to its input, and is killed when that ends, which
+// it does with this program at the latest.
 type process struct {
 	command *exec.Cmd
 	input   io.WriteCloser

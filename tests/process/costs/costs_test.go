@@ -16,7 +16,7 @@ import (
 
 const (
 	countsFile = "counts.txt"
-	heading    = "# What the everyday path costs on one node. Allocations may differ by 5 %, other counts not at all.\n"
+	heading    = "# What the everyday path costs. Allocations may differ by 5 %, other counts not at all.\n"
 	// allocationTolerance allows for the hash seeds of maps, and for patch releases of Go.
 	allocationTolerance = 0.05
 )
@@ -43,6 +43,8 @@ var costs = []struct {
 	{"actors spawned for a produce", virtual(produceSpawns), 0},
 	{"messages for a produce", virtual(produceMessages), 0},
 	{"messages for each waiting reader", virtual(readerMessages), 0},
+	{"commit notices for a steady produce on three nodes", virtual(commitNotices), 0},
+	{"ms until a reader at a follower has a record", virtual(followerDelay), 0},
 	{"bytes allocated for a produce and a fetch of 1 partition", virtual(allocatedBytes(1)), allocationTolerance},
 	{"bytes allocated for a produce and a fetch of 500 partitions", virtual(allocatedBytes(500)), allocationTolerance},
 	{"fsyncs for a record", virtual(recordSyncs), 0},
