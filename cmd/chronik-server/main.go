@@ -203,6 +203,7 @@ func run(p process) int {
 	signal.Stop(p.hangups) // Every other command ends with its terminal.
 	line.Storage.Scrub.Config = line.Storage.Config
 	if flags := sessionFlags(parsed); flags != nil {
+		paceCommand(p.environ)
 		return inSession(p, parsed, flags)
 	}
 	if parsed.Command() == "recover" || strings.HasPrefix(parsed.Command(), "storage ") {

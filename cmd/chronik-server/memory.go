@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+	"sync"
 
 	cmap "github.com/orcaman/concurrent-map"
 	"golang.org/x/sys/unix"
@@ -63,12 +64,25 @@ func boundMemory(c *config.Config, environ []string) config.Size {
 	return limit
 }
 
+// commandBallast lets a command that moves records collect its garbage a few times less often.
+var commandBallast = sync.OnceValue(func() []byte { return newBallast(ballastBytes / 4) })
+
+// paceCommand gives a command a ballast, unless the environment has settings for the collector.
+func paceCommand(environ []string) {
+	if !isSet(environ, "GOGC") && !isSet(environ, "GOMEMLIMIT") {
+		commandBallast()
+	}
+}
+
 // setBallast replaces the ballast.
-func setBallast(size int64) {
-	ballast = make([]byte, size)
+func setBallast(size int64) { ballast = newBallast(size) }
+
+func newBallast(size int64) []byte {
+	block := make([]byte, size)
 	// The runtime clears the whole ballast, and so makes it resident, if its first page was in use before. If
 	// the advice is refused, the pages only stay resident.
-	_ = unix.Madvise(ballast[:len(ballast)&^(os.Getpagesize()-1)], unix.MADV_DONTNEED)
+	_ = unix.Madvise(block[:len(block)&^(os.Getpagesize()-1)], unix.MADV_DONTNEED)
+	return block
 }
 
 // ballastFor returns the size that the ballast should have, given its present and its full size. It counts

@@ -15,6 +15,11 @@ func AppendJSON(b []byte, text string) []byte {
 	for len(text) > 0 {
 		r, size := utf8.DecodeRuneInString(text)
 		switch {
+		case isPlain(text[0]):
+			for size < len(text) && isPlain(text[size]) {
+				size++
+			}
+			b = append(b, text[:size]...)
 		case r == '"' || r == '\\':
 			b = append(b, '\\', byte(r))
 		case r == '\n':
@@ -23,8 +28,6 @@ func AppendJSON(b []byte, text string) []byte {
 			b = append(b, `\t`...)
 		case r == '\r':
 			b = append(b, `\r`...)
-		case r >= ' ' && r < utf8.RuneSelf-1:
-			b = append(b, byte(r))
 		case isControl(r):
 			b = appendUnits(b, r)
 		default:
@@ -34,6 +37,9 @@ func AppendJSON(b []byte, text string) []byte {
 	}
 	return append(b, '"')
 }
+
+// isPlain reports whether a byte is a character that stands for itself in a JSON string.
+func isPlain(c byte) bool { return c >= ' ' && c <= '~' && c != '"' && c != '\\' }
 
 // EscapeJSON escapes the characters that encoding/json leaves alone but a terminal interprets: DEL, the
 // C1 controls and bidirectional formatting marks. In a JSON document they occur only inside strings.

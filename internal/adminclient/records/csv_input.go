@@ -36,7 +36,22 @@ type csvInput struct {
 	names  []string       // The names of the columns, or nil until they are known.
 	fields map[string]int // The index of the column for each of recordColumns that has one.
 
-	types map[string]serde.FieldType // The types of the columns in the schema of the value, if it has one.
+	at      fieldColumns // It has the same as fields, for the rows.
+	members []member
+}
+
+// fieldColumns has the index of the column for each field of a record, or noColumn.
+type fieldColumns struct {
+	topic, offset, time, key, value, partition, headers, encoding, keyDecoded, valueDecoded int
+}
+
+const noColumn = -1
+
+// member is a named column in the JSON object of a row.
+type member struct {
+	serde.FieldType // It is zero unless the schema of the value has the column.
+	column          int
+	prefix          []byte // The quoted name and a colon.
 }
 
 // next returns the next record and the number of its first line.
@@ -57,11 +72,13 @@ func (c *csvInput) next() (*kgo.Record, int, error) {
 	return record, c.rows.rowLine, err
 }
 
-func (c *csvInput) readHeader() (err error) {
+func (c *csvInput) readHeader() error {
 	if c.names = slices.Clone(c.Columns); len(c.names) == 0 {
-		if c.names, err = c.rows.next(); err != nil {
+		row, err := c.rows.next()
+		if err != nil {
 			return err
 		}
+		c.names = slices.Clone(row)
 	}
 	columns := map[string]int{}
 	for i, name := range c.names {
@@ -73,9 +90,6 @@ func (c *csvInput) readHeader() (err error) {
 			return fmt.Errorf("the header has the column %.100q twice", name)
 		}
 		columns[name] = i
-	}
-	if c.encoders.Value != nil {
-		c.types = c.encoders.Value.FieldTypes(c.names)
 	}
 	c.fields = defaultFields(columns)
 	for _, name := range decodedColumns {
@@ -101,7 +115,32 @@ func (c *csvInput) readHeader() (err error) {
 	if unused := c.unusedColumns(); c.has("value") && c.ValueColumn == "" && len(unused) > 0 {
 		c.note("warning: these columns are not written: %.300s", strings.Join(unused, ", "))
 	}
+	c.prepareRows()
 	return nil
+}
+
+// prepareRows looks up once what each row needs of the header.
+func (c *csvInput) prepareRows() {
+	at := func(field string) int {
+		if index, found := c.fields[field]; found {
+			return index
+		}
+		return noColumn
+	}
+	c.at = fieldColumns{
+		topic: at("topic"), offset: at("offset"), time: at("time"), key: at("key"), value: at("value"),
+		partition: at("partition"), headers: at("headers"), encoding: at("encoding"),
+		keyDecoded: at("key_decoded"), valueDecoded: at("value_decoded"),
+	}
+	var types map[string]serde.FieldType
+	if c.encoders.Value != nil {
+		types = c.encoders.Value.FieldTypes(c.names)
+	}
+	for i, name := range c.names {
+		if name != "" {
+			c.members = append(c.members, member{types[name], i, append(show.AppendJSON(nil, name), ':')})
+		}
+	}
 }
 
 // unusedColumns returns the names of the columns that no field of the record comes from. It leaves out topic
@@ -155,66 +194,74 @@ func (c *csvInput) checkRow(row []string) error {
 				"without a title above it, and a cell that contains the separator needs quotes", i+1, cell)
 		}
 	}
-	if c.rows.separator == 0 && !c.has("value") && strings.ContainsAny(row[0], ";\t") {
+	if c.rows.separator == 0 && c.at.value == noColumn && strings.ContainsAny(row[0], ";\t") {
 		return errors.New("the row has a separator, and the first row has none: " +
 			"remove any title above the header, or give --separator")
 	}
 	return nil
 }
 
-// cell returns the text for a field of the record, or "" if it has no column.
-func (c *csvInput) cell(row []string, field string) string {
-	index, found := c.fields[field]
+// cell returns the text in one of the fieldColumns, which is "" for noColumn.
+func (c *csvInput) cell(row []string, column int) string {
 	switch {
-	case !found:
+	case column == noColumn:
 		return ""
-	case c.has("encoding"): // Only the files of CSVOutput have escapes.
-		return unescapeFormulas(row[index])
+	case c.at.encoding != noColumn: // Only the files of CSVOutput have escapes.
+		return unescapeFormulas(row[column])
 	}
-	return row[index]
+	return row[column]
 }
 
 func (c *csvInput) record(row []string) (*kgo.Record, error) {
+	memory, size := c.json.blocks, 0
+	for _, m := range c.members {
+		size += len(m.prefix) + 2*len(row[m.column]) + len(`"",`) // A cell can be in the key and in the value.
+	}
+	memory.begin(size)
+	kept := func(cell string) []byte { return memory.keep(append(memory.free(), cell...)) }
 	one := line{
-		Topic:  text{bytes: []byte(c.cell(row, "topic"))},
-		Offset: integer{given: c.has("offset")},
-		Time:   text{bytes: []byte(strings.TrimSpace(c.cell(row, "time")))},
-		Value:  text{given: true, bytes: []byte(c.cell(row, "value"))},
+		Topic:  text{bytes: kept(c.cell(row, c.at.topic))},
+		Offset: integer{given: c.at.offset != noColumn},
+		Time:   text{bytes: kept(strings.TrimSpace(c.cell(row, c.at.time)))},
+		Value:  text{given: true, bytes: kept(c.cell(row, c.at.value))},
 	}
-	if !c.has("value") {
-		one.Value.bytes = c.object(row)
+	if c.at.value == noColumn {
+		one.Value.bytes = memory.keep(c.appendObject(memory.free(), row))
 	}
-	if key := c.cell(row, "key"); key != "" {
-		one.Key = text{given: true, bytes: []byte(key)}
+	if key := c.cell(row, c.at.key); key != "" {
+		one.Key = text{given: true, bytes: kept(key)}
 	}
-	if partition := c.cell(row, "partition"); hasText(partition) {
+	if partition := c.cell(row, c.at.partition); hasText(partition) {
 		if err := one.Partition.parse([]byte(partition)); err != nil {
 			return nil, err
 		}
 	}
-	if cell := c.cell(row, "headers"); hasText(cell) {
+	if cell := c.cell(row, c.at.headers); hasText(cell) {
 		if c.json.decode([]byte(cell), func() { one.Headers = c.json.headers() }) != nil {
 			return nil, errHeaders
 		}
 	}
-	for word := range strings.FieldsSeq(strings.ToLower(c.cell(row, "encoding"))) {
+	for word := range strings.FieldsSeq(strings.ToLower(c.cell(row, c.at.encoding))) {
 		if err := one.decodeCell(word); err != nil {
 			return nil, err
 		}
 	}
-	key, value := []byte(c.cell(row, "key_decoded")), []byte(c.cell(row, "value_decoded"))
+	key, value := kept(c.cell(row, c.at.keyDecoded)), kept(c.cell(row, c.at.valueDecoded))
 	if err := c.encoders.preferDecoded(&one, key, value); err != nil {
 		return nil, err
 	}
-	return one.record()
+	return one.record(memory)
 }
 
 // decodeCell applies one word of the column encoding.
 func (l *line) decodeCell(word string) (err error) {
 	name, how, _ := strings.Cut(word, ":")
-	field := map[string]*text{"key": &l.Key, "value": &l.Value}[name]
+	field := &l.Value
+	if name == "key" {
+		field = &l.Key
+	}
 	switch {
-	case field == nil || how != "base64" && how != "null" && how != "empty":
+	case name != "key" && name != "value" || how != "base64" && how != "null" && how != "empty":
 		return fmt.Errorf("the encoding %.40q is not key:empty, value:null, key:base64 or value:base64", word)
 	case how == "base64":
 		if field.bytes, err = base64.StdEncoding.AppendDecode([]byte{}, field.bytes); err != nil {
@@ -230,22 +277,23 @@ func (l *line) decodeCell(word string) (err error) {
 	return nil
 }
 
-// object returns a row as JSON. Cells are strings unless a schema says otherwise, since CSV does not say
-// whether 007 or 1,5 is a number.
-func (c *csvInput) object(row []string) []byte {
-	b := []byte{'{'}
-	for i, name := range c.names {
-		field, cell := c.types[name], strings.TrimSpace(row[i])
+// appendObject appends a row as JSON. Cells are strings unless a schema says otherwise, since CSV does not
+// say whether 007 or 1,5 is a number.
+func (c *csvInput) appendObject(b []byte, row []string) []byte {
+	b = append(b, '{')
+	first := len(b)
+	for _, field := range c.members {
+		cell := strings.TrimSpace(row[field.column])
 		if field.Named && (cell == "" || cell[0] == '{' || cell[0] == '[') {
 			field.Unquoted = true
 		}
-		if name == "" || field.Unquoted && !field.Nullable && cell == "" {
+		if field.Unquoted && !field.Nullable && cell == "" {
 			continue
 		}
-		if len(b) > 1 {
+		if len(b) > first {
 			b = append(b, ',')
 		}
-		b = append(show.AppendJSON(b, name), ':')
+		b = append(b, field.prefix...)
 		switch {
 		case field.Unquoted && cell == "":
 			b = append(b, "null"...)
@@ -254,7 +302,7 @@ func (c *csvInput) object(row []string) []byte {
 		case field.Unquoted && json.Valid([]byte(cell)):
 			b = append(b, cell...)
 		default:
-			b = show.AppendJSON(b, row[i])
+			b = show.AppendJSON(b, row[field.column])
 		}
 	}
 	return append(b, '}')

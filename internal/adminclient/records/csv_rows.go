@@ -43,7 +43,7 @@ var (
 	quotedCell    = regexp.MustCompile(`"[^"]*("|$)`)
 )
 
-// next returns the next row that has any text, or io.EOF.
+// next returns the next row that has any text, or io.EOF. The slice is valid until the next call.
 func (r *csvRows) next() ([]string, error) {
 	if r.parser == nil {
 		if err := r.start(); err != nil {
@@ -91,7 +91,7 @@ func (r *csvRows) start() (err error) {
 		}
 	}
 	r.parser = csv.NewReader(r)
-	r.parser.Comma, r.parser.FieldsPerRecord = cmp.Or(r.separator, ','), -1
+	r.parser.Comma, r.parser.FieldsPerRecord, r.parser.ReuseRecord = cmp.Or(r.separator, ','), -1, true
 	r.parser.TrimLeadingSpace = r.separator != '\t' && strings.Contains(unquoted, string(r.separator)+" ")
 	return nil
 }

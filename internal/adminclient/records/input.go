@@ -22,9 +22,9 @@ type input struct {
 	number   int  // The number of the last line, from 1.
 	splitCR  bool // A lone CR ends a line too.
 	textOnly bool // The format has no zero bytes, so the input must not begin with one.
-	borrow   bool // A line is valid only until the next is read, which saves a copy.
 
-	hasDecoded bool // maxBytes includes maxDecodedBytes.
+	hasDecoded bool   // maxBytes includes maxDecodedBytes.
+	buffer     []byte // It is reused for the lines that have to be copied.
 }
 
 func newInput(in io.Reader, maxBytes int) *input {
@@ -52,7 +52,7 @@ func atLine(number int, err error) error {
 	return fmt.Errorf("line %d: %w", number, err)
 }
 
-// line returns the next line without its end, or io.EOF. An empty line is not nil.
+// line returns the next line without its end, or io.EOF. It is valid until the next call.
 func (i *input) line() ([]byte, error) {
 	if i.number++; i.number == 1 {
 		if err := i.decode(); err != nil {
@@ -60,12 +60,13 @@ func (i *input) line() ([]byte, error) {
 		}
 		i.detectLineEnds()
 	}
-	for line := []byte{}; ; {
+	for line := i.buffer[:0]; ; {
 		chunk, err := i.chunk()
-		if i.borrow && err == nil && len(line) == 0 && !i.splitCR {
+		if err == nil && len(line) == 0 && !i.splitCR {
 			line = chunk
 		} else {
 			line = append(line, chunk...)
+			i.buffer = line
 		}
 		switch {
 		case i.isTooLong(line, len("\r\n")):

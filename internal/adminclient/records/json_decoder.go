@@ -20,33 +20,28 @@ import (
 // line encoding/json takes eight times as long, and goccy/go-json and jsontext take half as long again.
 type decoder struct {
 	tokens jx.Decoder
-	err    error  // The first error.
-	block  []byte // Keys and values are appended to it, so that many records share one allocation.
+	err    error // The first error.
+	blocks *blocks
 
 	source   []byte
 	verbatim [][]byte // The parts of the source whose escapes are not decoded.
 }
-
-// blockBytes is the capacity of decoder.block, unless a record needs more.
-const blockBytes = 64 << 10
 
 // decode calls read for a source that must be one JSON value. The results do not refer to the source.
 func (d *decoder) decode(source []byte, read func()) error {
 	if !utf8.Valid(source) {
 		return errors.New("it is no UTF-8: bytes that are no text belong in value_base64")
 	}
-	if cap(d.block)-len(d.block) < len(source) {
-		d.block = make([]byte, 0, max(blockBytes, len(source)))
-	}
+	d.blocks.reserve(len(source))
 	d.tokens.ResetBytes(source)
 	d.source, d.verbatim, d.err = source, d.verbatim[:0], nil
-	start := len(d.block)
+	start := len(d.blocks.bytes)
 	switch read(); {
 	case d.err != nil:
 		return d.err
 	case d.tokens.Skip() != io.EOF:
 		return errTrailing
-	case bytes.IndexByte(source, '\\') >= 0 && bytes.Contains(d.block[start:], []byte("\ufffd")) &&
+	case bytes.IndexByte(source, '\\') >= 0 && bytes.Contains(d.blocks.bytes[start:], []byte("\ufffd")) &&
 		halfPairs(source) > halfPairs(bytes.Join(d.verbatim, nil)):
 		return errors.New(`a \u escape is half a surrogate pair: bytes that are no text belong in value_base64`)
 	}
@@ -105,14 +100,12 @@ func (d *decoder) value() []byte {
 
 // keep takes content that was appended to the free part of the block.
 func (d *decoder) keep(content []byte, err error) text {
-	if d.check(err); err == nil {
-		d.block = d.block[:len(d.block)+len(content)]
-	}
-	return text{given: true, bytes: slices.Clip(content)}
+	d.check(err)
+	return text{given: true, bytes: d.blocks.keep(content)}
 }
 
 func (d *decoder) text() text {
-	switch free := d.block[len(d.block):]; d.tokens.Next() {
+	switch free := d.blocks.free(); d.tokens.Next() {
 	case jx.Null:
 		d.value()
 		return text{given: true}
@@ -149,7 +142,7 @@ func (d *decoder) encoded() encoded {
 	}
 	source, err := d.tokens.StrBytes()
 	d.check(err)
-	content, err := base64.StdEncoding.AppendDecode(d.block[len(d.block):], source)
+	content, err := base64.StdEncoding.AppendDecode(d.blocks.free(), source)
 	if err != nil {
 		d.fail(fmt.Errorf("%.40q is not base64", source))
 	}
@@ -262,7 +255,7 @@ func (d *decoder) header() (one header) {
 func (d *decoder) headersByName() (all headers) {
 	nameBytes := 0
 	d.object(func(name []byte) {
-		key := d.keep(append(d.block[len(d.block):], name...), nil)
+		key := d.keep(append(d.blocks.free(), name...), nil)
 		add := func() {
 			if nameBytes += len(name); nameBytes > maxRecordBytes { // Each value repeats the name.
 				d.fail(errTooLong)

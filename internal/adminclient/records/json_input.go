@@ -23,16 +23,8 @@ type jsonInput struct {
 	in       *input
 	encoders Encoders
 	decoder  decoder
-	borrow   bool   // A record is valid only until the next is read.
 	rest     []byte // The unread part of the current line.
 	inArray  bool
-	last     kgo.Record // It is reused with borrow.
-}
-
-func newJSONInput(in *input, encoders Encoders) *jsonInput {
-	j := &jsonInput{in: in, encoders: encoders, borrow: in.borrow}
-	in.borrow = true // The decoder copies what it keeps.
-	return j
 }
 
 // next returns the next record and the number of its first line.
@@ -107,16 +99,14 @@ func (j *jsonInput) record() (*kgo.Record, error) {
 
 func (j *jsonInput) parse(object []byte) (*kgo.Record, error) {
 	var one toolLine
-	if j.borrow {
-		j.decoder.block, one.reused = j.decoder.block[:0], &j.last
-	}
+	j.decoder.blocks.begin(len(object))
 	if err := j.decoder.decode(object, func() { j.decoder.line(&one) }); err != nil {
 		return nil, err
 	}
 	if err := j.encoders.preferDecoded(&one.line, one.KeyDecoded, one.ValueDecoded); err != nil {
 		return nil, err
 	}
-	return one.record()
+	return one.record(j.decoder.blocks)
 }
 
 // scanBraces adds the braces of a line to depth. It returns the index after the brace that brings depth to

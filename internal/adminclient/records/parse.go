@@ -17,8 +17,6 @@ type line struct {
 	Headers                headers
 	Key, Value             text
 	KeyBase64, ValueBase64 encoded
-
-	reused *kgo.Record // If it is not nil, record fills it in.
 }
 
 // toolLine adds the fields that kcat -J, rpk topic consume and AppendDecodedLine print.
@@ -30,7 +28,7 @@ type toolLine struct {
 
 // record returns the record of a line. Its partition is anyPartition if the line names none, and its topic is
 // the one that it was read from.
-func (l *toolLine) record() (*kgo.Record, error) {
+func (l *toolLine) record(memory *blocks) (*kgo.Record, error) {
 	if l.Payload.given {
 		if l.Value.given {
 			return nil, errors.New("it has both value and payload")
@@ -54,18 +52,16 @@ func (l *toolLine) record() (*kgo.Record, error) {
 			exact, l.Time.bytes = time.UnixMilli(millis), nil // Both tools print the stored milliseconds.
 		}
 	}
-	record, err := l.line.record()
+	record, err := l.line.record(memory)
 	if err == nil && !exact.IsZero() {
 		record.Timestamp = exact
 	}
 	return record, err
 }
 
-func (l *line) record() (record *kgo.Record, err error) {
-	if record = l.reused; record == nil {
-		record = new(kgo.Record)
-	}
-	*record = kgo.Record{Topic: string(l.Topic.bytes), Partition: anyPartition}
+func (l *line) record(memory *blocks) (record *kgo.Record, err error) {
+	record = memory.record()
+	record.Topic = string(l.Topic.bytes)
 	if l.Partition.given {
 		if l.Partition.value < 0 || l.Partition.value > math.MaxInt32 {
 			return nil, fmt.Errorf("there is no partition %d", l.Partition.value)

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"reflect"
 	"strings"
@@ -16,7 +17,43 @@ import (
 )
 
 func jsonOf(text []byte) *jsonInput {
-	return newJSONInput(newInput(bytes.NewReader(text), len(text)), Encoders{})
+	return &jsonInput{in: newInput(bytes.NewReader(text), len(text)), decoder: decoder{blocks: new(blocks)}}
+}
+
+// Records share blocks of memory, so each must keep its bytes while later ones are parsed.
+func TestRecordsShareAllocationsAndKeepTheirBytes(t *testing.T) {
+	const count = 3000
+	for name, c := range map[string]struct {
+		write       Write
+		header, row string
+		allocations float64 // encoding/csv makes a string of each row.
+	}{
+		"text": {Write{KeySeparator: new(":")}, "", "%s:%s\n", 0.2},
+		"JSON": {Write{JSON: true}, "", `{"key":%q,"value":%q}` + "\n", 0.2},
+		"CSV":  {Write{CSV: new(CSV)}, "key,value\n", "%s,%s\n", 1.2},
+	} {
+		valueOf := func(i int) string { return strings.Repeat(string(rune('a'+i%26)), 1+i%100+i%1000/999*blockBytes) }
+		text := []byte(c.header)
+		for i := range count {
+			text = fmt.Appendf(text, c.row, fmt.Sprint(i), valueOf(i))
+		}
+		got := make([]*kgo.Record, count)
+		allocations := testing.AllocsPerRun(1, func() {
+			c.write.Input = bytes.NewReader(text)
+			next := c.write.records(&target{partitions: 1, maxMessageBytes: 1 << 20}, t.Logf, false)
+			for i := range got {
+				got[i], _ = next()
+			}
+		})
+		if allocations > c.allocations*count {
+			t.Errorf("%s: got %v allocations for %d records", name, allocations, count)
+		}
+		for i, record := range got {
+			if record == nil || string(record.Key) != fmt.Sprint(i) || string(record.Value) != valueOf(i) {
+				t.Fatalf("%s: record %d has changed", name, i)
+			}
+		}
+	}
 }
 
 // FuzzJSON: whatever bytes a record has, its line of JSON means the same record.
@@ -136,7 +173,8 @@ func FuzzAgainstEncodingJSON(f *testing.F) {
 	})
 }
 
-// A file means the same records however an editor or a shell has saved it; bytes that are no text stay as they are.
+// A file means the same records however an editor or a shell has saved it; bytes that are no text stay as
+// they are.
 func TestFilesMeanTheSameHoweverTheyAreSaved(t *testing.T) {
 	for text, want := range map[string]string{
 		"a\rb\r\rc\r": "a|b||c", "a\rb\nc": "a\rb|c", "größe\nb": "größe|b", "\ufeffgröße\r\nb\r\n": "größe|b", "\xff\xfea\x00\r\x00\n\x00\xf6\x00": "a|ö",

@@ -102,17 +102,19 @@ func (w *Write) records(to *target, note func(string, ...any), borrow bool) func
 		return w.wholeFile(fixed, to)
 	}
 	in := newInput(w.Input, escapeFactor*to.maxMessageBytes)
-	in.borrow, in.textOnly, in.splitCR = borrow, w.JSON || w.CSV != nil || w.Encoders.Value != nil, w.CSV != nil
+	in.textOnly, in.splitCR = w.JSON || w.CSV != nil || w.Encoders.Value != nil, w.CSV != nil
+	memory := &blocks{isReused: borrow}
+	json := decoder{blocks: memory}
 	var parse parser
 	switch {
 	case w.CSV != nil:
 		rows := csvRows{in: in, separator: w.CSV.Separator}
-		parse = (&csvInput{CSV: w.CSV, rows: rows, note: note, encoders: w.Encoders}).next
+		parse = (&csvInput{CSV: w.CSV, rows: rows, json: json, note: note, encoders: w.Encoders}).next
 	case w.JSON:
-		parse = newJSONInput(in, w.Encoders).next
+		parse = (&jsonInput{in: in, encoders: w.Encoders, decoder: json}).next
 	default:
 		in.maxBytes = to.maxMessageBytes
-		parse = w.textParser(in, note)
+		parse = w.textParser(in, memory, note)
 	}
 	if w.Encoders.Value != nil {
 		in.allowDecoded()
@@ -178,8 +180,7 @@ func (w *Write) complete(record, fixed *kgo.Record, to *target) error {
 }
 
 // textParser makes a record of each line. Where lines have keys or are JSON, it skips blank ones.
-func (w *Write) textParser(in *input, note func(string, ...any)) parser {
-	var record *kgo.Record
+func (w *Write) textParser(in *input, memory *blocks, note func(string, ...any)) parser {
 	return func() (*kgo.Record, int, error) {
 		for {
 			line, err := in.line()
@@ -192,10 +193,10 @@ func (w *Write) textParser(in *input, note func(string, ...any)) parser {
 			if w.Encoders.Value != nil && !w.Tombstones && len(bytes.TrimSpace(line)) == 0 {
 				continue
 			}
-			if record == nil || !in.borrow {
-				record = &kgo.Record{Partition: anyPartition}
-			}
-			record.Value, record.Headers = line, nil
+			memory.begin(len(line))
+			line = memory.keep(append(memory.free(), line...))
+			record := memory.record()
+			record.Value = line
 			complete := w.KeySeparator == nil
 			if !complete {
 				record.Key, record.Value, complete = bytes.Cut(line, []byte(*w.KeySeparator))
