@@ -165,6 +165,7 @@ func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
 }
 
 func (a *Actor) onWait(c *kit.Context, m Wait) {
+	a.replica.NoteReader()
 	moved := m.Known != nil && a.replica.Leadership().movedFrom(m.Known)
 	if moved || !a.waiters.add(m) {
 		m.ReplyTo.Tell(m.woken())

@@ -52,6 +52,7 @@ type Replica struct {
 	stopped    atomic.Bool  // the host has confirmed that it has stopped it
 	holding    atomic.Bool  // see HoldCheckpoints
 	watched    atomic.Bool
+	readFor    atomic.Int32 // see readerAppends
 	offline    atomic.Bool
 	refused    atomic.Bool            // a snapshot found the disk full since the last retention check
 	expired    atomic.Pointer[expiry] // see CheckFollowerRetention
@@ -224,9 +225,19 @@ func (r *Replica) GroupLacksTarget() bool {
 	return want != nil && status != nil && status.Lacks(*want)
 }
 
-// hasReaders reports whether anybody waits for the next append, alone or among the idle partitions of a
-// fetch.
-func (r *Replica) hasReaders() bool { return r.watched.Load() || r.changes.Watchers() > 0 }
+// readerAppends is for how many appends a follower counts as having readers after one was seen. A reader that
+// is busy with its records does not wait at the replica.
+const readerAppends = 100
+
+// NoteReader says that somebody reads the newest records, so that a follower asks for prompt commits.
+func (r *Replica) NoteReader() {
+	if r.readFor.Load() != readerAppends {
+		r.readFor.Store(readerAppends)
+	}
+}
+
+// hasReaders is called for each append that a follower acknowledges.
+func (r *Replica) hasReaders() bool { return r.readFor.Load() > 0 && r.readFor.Add(-1) >= 0 }
 
 // wake tells the replica's actor that the high watermark moved, if anybody waits.
 //

@@ -34,7 +34,7 @@ type commitNotifier struct {
 	prompt bool              // never hold a Commit back
 	turns  int               // that have sent a Commit
 	sentAt uint64            // the time of the last of them
-	isRead bool              // A follower has reported readers since then.
+	isRead bool              // A follower has had readers since turns was 0.
 	kept   []*raftpb.Message // the empty MsgApps of this turn
 	// takers are the followers whose last message was a plain acknowledgement, and to which no
 	// message is known to be lost since. The slice is replaced, never changed.
@@ -64,7 +64,7 @@ func (k *commitNotifier) keeps(m *raftpb.Message) bool {
 func (k *commitNotifier) noteResponse(m *raftpb.Message) {
 	switch kind := m.GetType(); {
 	case isPlainAcknowledgement(m):
-		k.isRead = k.isRead || flagsOf(m)&flagHasReaders != 0
+		k.isRead = k.isRead || flagsOf(m)&flagNoReaders == 0
 		if !slices.Contains(k.takers, m.GetFrom()) {
 			k.takers = append(slices.Clip(k.takers), m.GetFrom())
 		}
@@ -113,9 +113,9 @@ func (k *commitNotifier) flush(now uint64, isSteady bool) {
 	})
 	if len(replaced) > 0 {
 		if now > k.sentAt && k.isRead || now >= k.sentAt+idleWorkTicks {
-			k.turns = 0
+			k.turns, k.isRead = 0, false
 		}
-		k.turns, k.sentAt, k.isRead = k.turns+1, now, false
+		k.turns, k.sentAt = k.turns+1, now
 		out.Commit, out.CommitTo = k.commit(), k.takers // A held Commit replaces the one before, so all get it.
 		out.HoldCommit = !k.prompt && k.turns > maxCommitTurns
 		if !out.HoldCommit && len(replaced) < len(k.takers) {

@@ -41,7 +41,7 @@ type CoreConfig struct {
 	Want *Want
 	// Prompt sends each new commit index to the followers at once, even under load; see commitNotifier.
 	Prompt bool
-	// HasReaders reports whether readers wait for the next commit of this replica. It may be nil.
+	// HasReaders reports whether a follower has readers, which wait for its commits. It may be nil.
 	HasReaders func() bool
 	// Tails bounds the entries that all groups of the node keep in memory for lagging peers. If it is nil,
 	// only the limits per group apply.

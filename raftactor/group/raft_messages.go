@@ -13,7 +13,7 @@ import (
 //	MsgApp             Vote             the leader's entries up to this index are old    tail_trim.go
 //	  to a witness     Entries          have no data, except for membership changes      witness.go
 //	MsgAppResp         Vote             flagTakesCommits                                 commits.go
-//	                                    flagHasReaders                                   commits.go
+//	                                    flagNoReaders                                    commits.go
 //	                                    flagWakesLeader                                  quiescence.go
 //	MsgHeartbeat       Commit           is also a sample for the age of entries          tail_trim.go
 //	                                    beyond its log: an abstainer enters a new term   abstention.go
@@ -91,14 +91,14 @@ const (
 	// flagAwaitsAppend marks the response to a heartbeat of a follower that has had no append from its leader
 	// since it started. A late acknowledgement of its previous process may have ended the leader's probe.
 	flagAwaitsAppend
-	// flagHasReaders marks the acknowledgements of a follower at which readers wait for the next commit.
-	flagHasReaders
+	// flagNoReaders marks the acknowledgements of a follower whose next commit nobody waits for.
+	flagNoReaders
 )
 
 // All acknowledgements share these values, which never change. setFlags would allocate.
 var (
-	withoutReaders = new(uint64(flagTakesCommits))
-	withReaders    = new(uint64(flagTakesCommits | flagHasReaders))
+	withoutReaders = new(uint64(flagTakesCommits | flagNoReaders))
+	withReaders    = new(uint64(flagTakesCommits))
 )
 
 // acknowledgementFlags returns the Vote field of a follower's MsgAppResp.

@@ -22,6 +22,8 @@ const (
 	// stallSilences times Options.Silence is how long a bulk connection may stall. It is more than one, because
 	// the peer is known to be alive, and a connection under load loses packets.
 	stallSilences = 4
+	// The connection for small messages may stall for Options.Silence and so many round trips.
+	stallRoundTrips = 4
 	// idleChecks is the interval, in heartbeats, at which an unused bulk connection is pinged: 15 s.
 	idleChecks = 120
 )

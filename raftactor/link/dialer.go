@@ -72,7 +72,7 @@ func (d *dialer) serve(parent context.Context) error {
 	if err := d.openBulk(s, conn.endpoint, number); err != nil {
 		return err
 	}
-	s.failureDetector = &failureDetector{session: s, limit: d.peers.options.Silence}
+	s.failureDetector = &failureDetector{session: s, limit: d.peers.options.Silence, rtt: &d.peer.rtt}
 	s.failureDetector.heard(s.age()) // The time for the bulk connections was no silence.
 	pings, leave, err := d.peers.heartbeatScheduler.join(s.failureDetector)
 	if err != nil {
@@ -205,9 +205,7 @@ func (d *dialer) session(
 	}
 	if d.tracksPositions {
 		s.positions = d.peers.options.Past
-		for _, positionUpdate := range s.positionUpdate() {
-			s.control.Add(positionUpdate) // the peer learns the position before it gets any vote
-		}
+		s.maybeSendPosition() // The peer learns the position before it gets any vote.
 	}
 	return s
 }

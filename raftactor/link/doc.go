@@ -53,7 +53,7 @@
 //	up        a connection lost, or    waiting; Down is told, the queue is dropped, calls get ErrLost
 //	          silence, 500 ms, or a
 //	          bulk connection stalls
-//	          for four times that
+//	          for up to four times that
 //
 // Links send a heartbeat, or ping, every 125 ms (see pings.go and heartbeat.go), and a node considers a peer
 // alive exactly while its link is up. A peer that has sent its hello is certainly listening, so the receiver

@@ -33,10 +33,11 @@ func (p *Peers) DeferPong(node int32, number uint64) bool {
 	return true
 }
 
-// beat returns the items of one heartbeat: this node's WAL position if it has changed, a deferred pong, its
-// health and a ping. They are valid until the next heartbeat.
+// beat sends a new WAL position, and returns the items of one heartbeat: a deferred pong, this node's health
+// and a ping. They are valid until the next heartbeat.
 func (p *peer) beat(s *session) []wire.Item {
-	items := append(s.beatItems[:0], s.positionUpdate()...)
+	s.maybeSendPosition()
+	items := s.beatItems[:0]
 	if number := p.deferredPong.Swap(0); number != 0 {
 		items = append(items, wire.Item{Kind: wire.Pong, Number: number})
 	}

@@ -88,8 +88,9 @@ func (s *session) sentAt(number uint64) time.Duration {
 type failureDetector struct {
 	session *session
 	limit   time.Duration
-	last    atomic.Int64 // the session's age, in nanoseconds, when the last frame arrived
-	checks  atomic.Int64 // checks since that frame
+	rtt     *atomic.Int64 // that of the peer; nil without bulk connections
+	last    atomic.Int64  // the session's age, in nanoseconds, when the last frame arrived
+	checks  atomic.Int64  // checks since that frame
 }
 
 func (w *failureDetector) heard(now time.Duration) {
@@ -110,7 +111,11 @@ func (w *failureDetector) check() {
 		w.session.cancel(fmt.Errorf("%w for %v", errSilent, quiet.Round(time.Millisecond)))
 	}
 	for _, b := range w.session.bulkConns {
-		if limit := stallSilences * w.limit; b.stalled(limit) {
+		limit := stallSilences * w.limit
+		if b.outbox == w.session.control { // Votes and acknowledgements wait for it, and never behind much data.
+			limit = min(limit, w.limit+stallRoundTrips*time.Duration(w.rtt.Load()))
+		}
+		if b.stalled(limit) {
 			w.session.cancel(fmt.Errorf("%w on a bulk connection for %v", errSilent, limit))
 		}
 	}

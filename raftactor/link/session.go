@@ -35,25 +35,23 @@ type session struct {
 
 	positions    PositionTracker // nil if the peer takes no wire.Mark
 	sentPosition datadir.Mark    // the last position sent; owned by the control stream's writer
-	beatItems    [4]wire.Item    // the same
+	beatItems    [3]wire.Item    // the same
 
 	now             func() time.Time
 	established     time.Time
 	failureDetector *failureDetector
 }
 
-// positionUpdate returns an item with this node's durable WAL position, if that has changed and the peer
-// takes it.
-func (s *session) positionUpdate() []wire.Item {
+// maybeSendPosition sends this node's durable WAL position, if that has changed and the peer takes it. The
+// peer may have to store it first, so it stays in order with the votes.
+func (s *session) maybeSendPosition() {
 	if s.positions == nil {
-		return nil
+		return
 	}
 	now := s.positions.Mark()
-	if now == s.sentPosition {
-		return nil
+	if now != s.sentPosition && s.control.Add(wire.Item{Kind: wire.Mark, Mark: now}) {
+		s.sentPosition = now
 	}
-	s.sentPosition = now
-	return []wire.Item{{Kind: wire.Mark, Mark: now}}
 }
 
 // age returns the time since the session was established.

@@ -102,7 +102,7 @@ func (e *End) tellEnded(err error) {
 	e.dialer.to.Tell(ended{attempt: e.dialer.attempt, err: err})
 }
 
-// Control removes and returns the items that are queued for the control stream. The Transport passes them to
+// Control removes and returns the heartbeats and small messages that are queued. The Transport passes them to
 // the peer's server.PeerConn.Receive.
 func (e *End) Control() []wire.Item { return e.session.control.Take() }
 

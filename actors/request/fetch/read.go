@@ -149,6 +149,7 @@ func (i *item) inspect(l limits) *partitionlog.View {
 		i.leader = i.elsewhere
 		return nil
 	}
+	i.replica.NoteReader()
 	i.version = i.replica.Changes().Version()
 	view, leadership := i.replica.Observe()
 	i.known = leadership

@@ -168,6 +168,22 @@ func TestEachConnectionThatFailsEndsTheLink(t *testing.T) {
 	}
 }
 
+// Which of the bulk connections has the small messages depends on the order in which they were dialled.
+func TestAStallOfSmallMessagesIsFoundLikeSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _, conns := faultyPair(t)
+		for _, conn := range conns[1:] {
+			conn.lost.Store(true)
+		}
+		a.peers.SendCommit(2, wire.Commit{})
+		begin := time.Now()
+		until[link.Down](t, a.events)
+		if took := time.Since(begin); took > link.DefaultSilence+2*link.BeatEvery {
+			t.Errorf("the link was up for %v", took)
+		}
+	})
+}
+
 func TestALinkWithoutItsBulkConnectionsIsNotUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := inMemory(t)

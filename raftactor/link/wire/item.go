@@ -108,8 +108,8 @@ type Item struct {
 	Body    []byte
 }
 
-// Large is the size above which the body of a call or of its answer is not sent on the control stream:
-// everything that is sent there later would wait for its end, including pings.
+// Large is the size above which the body of a call or of its answer is not sent with the small messages,
+// all of which would wait for its end.
 const Large = 64 << 10
 
 // Limits of a frame and of its parts. A frame beyond them is damaged or not from us.

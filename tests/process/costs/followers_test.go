@@ -70,7 +70,9 @@ func followerDelay(t *testing.T) (milliseconds float64) {
 	consumer.request.Rack = "near"
 	steadily(func() {
 		begun := time.Now()
-		deliver(produce, consumer)
+		produce() // The reader is busy meanwhile, and does not wait at the follower.
+		consumer.beginFetch()
+		consumer.endFetch()
 		milliseconds = max(milliseconds, float64(time.Since(begun).Milliseconds()))
 	})
 	return milliseconds
