@@ -32,7 +32,7 @@ func NewBuilder() *Builder {
 		contexts: newTable[struct{}](), maxIDs: newTable[schema.ID](),
 		reservations: newTable[reservation](), unwritten: newTable[struct{}](),
 		spellings: newTable[struct{}](), orphans: newTable[struct{}](),
-		associations: newTable[Association](), cache: newParseCache(),
+		associations: newTable[Association](), cache: newCaches(),
 	}}
 }
 
@@ -69,7 +69,8 @@ func (b *Builder) SetIDFloor(floor schema.ID) {
 // SetCacheBytes lowers the memory of the parsed schemas that the snapshots keep. 0 lowers nothing.
 func (b *Builder) SetCacheBytes(bytes int64) {
 	if bytes > 0 {
-		b.state.cache.maxTextBytes = int(min(bytes/parsedFactor, maxCachedTextBytes))
+		textBytes := int(min(bytes/(parsedFactor+1), maxCachedTextBytes))
+		b.state.cache.stored.maxTextBytes, b.state.cache.proposed.maxTextBytes = textBytes, textBytes
 	}
 }
 

@@ -32,8 +32,8 @@ type Catalog struct {
 	orphans      table[struct{}]    // deleted keys for which a value would survive compaction
 
 	counts       Counts
-	versionBytes int64       // see Builder.charge
-	cache        *parseCache // shared by all snapshots of a Builder
+	versionBytes int64   // see Builder.charge
+	cache        *caches // shared by all snapshots of a Builder
 }
 
 // Counts are the sizes of a catalog.
@@ -46,7 +46,7 @@ type Counts struct {
 // Counts returns the sizes of the catalog.
 func (c *Catalog) Counts() Counts { return c.counts }
 
-// Bytes returns the memory of the catalog, without its cache of parsed schemas.
+// Bytes returns the memory of the catalog, without its caches.
 func (c *Catalog) Bytes() int64 {
 	return c.versionBytes + c.configs.size() + c.modes.size() + c.contexts.size() + c.maxIDs.size() +
 		c.associations.size() + c.reservations.size() + c.unwritten.size() + c.spellings.size() + c.orphans.size()

@@ -267,7 +267,7 @@ func TestParsingIsLazyAndBounded(t *testing.T) {
 	for i := 1; i <= versions; i++ {
 		p.append(foreign("s", i, i, fixed(i)))
 	}
-	parsed := p.state.cache.entries.Len
+	parsed := p.state.cache.stored.entries.Len
 	if p.register(propose("s", fixed(1))); parsed() > 1 {
 		t.Errorf("loading and finding a version parsed %d schemas", parsed())
 	}
@@ -278,6 +278,38 @@ func TestParsingIsLazyAndBounded(t *testing.T) {
 		if _, err := p.Snapshot().Parsed("", id+1); err != nil || parsed() > maxCachedSchemas {
 			t.Fatalf("got %v with %d cached schemas", err, parsed())
 		}
+	}
+}
+
+func TestAKnownProposalIsParsedOnlyToBeCompared(t *testing.T) {
+	record := func(fields int) string {
+		var list []string
+		for i := range fields {
+			list = append(list, fmt.Sprintf(`{"name":"f%d","type":"int"}`, i))
+		}
+		return `{"type":"record","name":"R","fields":[` + strings.Join(list, ",") + `]}`
+	}
+	p, text := newTopic(t), record(500)
+	want := p.register(propose("s", text))
+	c := p.Snapshot()
+	allocations := testing.AllocsPerRun(3, func() {
+		if got, err := c.Lookup(propose("s", text), Live); err != nil || got.ID != want.ID {
+			t.Errorf("got %v and %v, want %v", got, err, want)
+		}
+	})
+	if allocations > 100 {
+		t.Errorf("got %v allocations for a repeated lookup", allocations)
+	}
+	p.register(propose("other", record(1)))
+	again := propose("other", text)
+	again.DefaultLevel = schema.Backward
+	if _, _, err := p.Snapshot().Register(again); codeOf(err) != CodeIncompatible {
+		t.Errorf("got %v for new fields without defaults", err)
+	}
+	shallow := propose("new", text)
+	shallow.Limits.Depth = 1
+	if _, _, err := p.Snapshot().Register(shallow); codeOf(err) != CodeInvalidSchema {
+		t.Errorf("got %v beyond a lower limit", err)
 	}
 }
 

@@ -74,7 +74,7 @@ func (n *candidate) check(v *Version) (reasons []string) {
 		if err != nil {
 			return []string{fmt.Sprintf("version %d cannot be compared, because it is invalid: %v", v.Number, err)}
 		}
-		verdict = level.Check(n.parsed, earlier)
+		verdict = level.Check(n.parsed(), earlier)
 		n.verdicts[comparison{level, v.Definition}] = verdict
 	}
 	for _, reason := range verdict {

@@ -33,18 +33,24 @@ func digestOf(text string) digest {
 	return sha256.Sum256([]byte(text))
 }
 
-func newForms(parsed schema.Schema) forms {
-	return forms{
-		canonical: digestOf(parsed.Canonical()), normalized: digestOf(parsed.Normalized()),
-		compiled: compiledForm(parsed),
-	}
+// printed has the texts of a parsed schema, and their digests.
+type printed struct {
+	canonical, normalized string
+	forms                 forms
+}
+
+func printedOf(parsed schema.Schema) printed {
+	canonical, normalized := parsed.Canonical(), parsed.Normalized()
+	return printed{canonical, normalized, forms{
+		canonical: digestOf(canonical), normalized: digestOf(normalized), compiled: compiledForm(parsed),
+	}}
 }
 
 // formsOf returns nil if the stored text cannot be parsed.
 func (c *Catalog) formsOf(v *Version) *forms {
 	if v.forms.Load() == nil {
 		if parsed, err := c.parse(v); err == nil {
-			f := newForms(parsed)
+			f := printedOf(parsed).forms
 			if len(v.References) > 0 {
 				f.resolved = resolvedForms(parsed)
 			}
@@ -73,7 +79,7 @@ func resolvedForms(parsed schema.Schema) *forms {
 	if err != nil {
 		return nil
 	}
-	return new(newForms(parsed))
+	return new(printedOf(parsed).forms)
 }
 
 // isRespelling reports whether two stored versions have the same schema. Karapace can format a schema anew

@@ -1,21 +1,12 @@
 package catalog
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
-
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/formats"
-)
-
-// The bounds of the cache of parsed schemas. Beyond them, the least recently used schema is dropped.
-const (
-	maxCachedSchemas   = 2048
-	maxCachedTextBytes = 8 << 20 // including dependencies; a single larger schema is still cached
 )
 
 // A parsed schema takes about parsedFactor times the bytes of its text, and up to parsingFactor times while
@@ -63,8 +54,8 @@ func (c *Catalog) AuthorizeReferences(v *Version, mayRead func(subject string) b
 }
 
 func (c *Catalog) parse(v *Version) (schema.Schema, error) {
-	if entry, found := c.cache.get(v.Definition); found {
-		return entry.parse()
+	if parse, found := c.cache.stored.get(v.Definition); found {
+		return parse()
 	}
 	// A missing reference is not cached: after compaction, it can come later in the log than its referrer.
 	r := resolver{catalog: c, limit: schema.MaxLimits.References}
@@ -72,7 +63,12 @@ func (c *Catalog) parse(v *Version) (schema.Schema, error) {
 		return nil, err
 	}
 	source := schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies}
-	return c.cache.add(v.Definition, source).parse()
+	textBytes := len(source.Text)
+	for _, dependency := range source.Dependencies {
+		textBytes += len(dependency.Text)
+	}
+	parse := sync.OnceValues(func() (schema.Schema, error) { return formats.Parse(source, schema.MaxLimits) })
+	return c.cache.stored.add(v.Definition, parse, textBytes)()
 }
 
 // resolver collects the direct and indirect dependencies of one schema.
@@ -126,53 +122,4 @@ func sortedReferences(references []Reference) []Reference {
 	return slices.SortedStableFunc(slices.Values(references), func(a, b Reference) int {
 		return strings.Compare(a.Name, b.Name)
 	})
-}
-
-type parseCache struct {
-	mu                      sync.Mutex
-	entries                 simplelru.LRUCache[*Definition, cacheEntry]
-	textBytes, maxTextBytes int
-}
-
-type cacheEntry struct {
-	parse     func() (schema.Schema, error) // parses once, outside the lock of the cache
-	textBytes int
-}
-
-func newParseCache() *parseCache {
-	c := &parseCache{maxTextBytes: maxCachedTextBytes}
-	entries, err := simplelru.NewLRU(maxCachedSchemas, func(_ *Definition, evicted cacheEntry) {
-		c.textBytes -= evicted.textBytes
-	})
-	if err != nil {
-		panic(fmt.Sprintf("BUG: got %v, want a cache", err))
-	}
-	c.entries = entries
-	return c
-}
-
-func (c *parseCache) get(d *Definition) (cacheEntry, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.entries.Get(d)
-}
-
-func (c *parseCache) add(d *Definition, source schema.Source) cacheEntry {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if entry, found := c.entries.Get(d); found {
-		return entry
-	}
-	entry := cacheEntry{textBytes: len(source.Text), parse: sync.OnceValues(func() (schema.Schema, error) {
-		return formats.Parse(source, schema.MaxLimits)
-	})}
-	for _, dependency := range source.Dependencies {
-		entry.textBytes += len(dependency.Text)
-	}
-	c.textBytes += entry.textBytes
-	c.entries.Add(d, entry)
-	for c.textBytes > c.maxTextBytes && c.entries.Len() > 1 {
-		c.entries.RemoveOldest()
-	}
-	return entry
 }

@@ -2,6 +2,8 @@ package catalog
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -34,8 +36,8 @@ type Proposal struct {
 	MayRead func(subject string) bool
 
 	source     schema.Source
-	parsed     schema.Schema
-	parsedWith schema.Limits
+	parsedFrom digest // see sourceDigest
+	parsed     func() schema.Schema
 	texts      proposalTexts
 	forms      forms
 	sortedKeys func() digest
@@ -100,7 +102,7 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 	source := schema.Source{Type: d.Type, Text: d.Text(), Dependencies: r.dependencies}
 	// The config normalize does not change how a client counts, and an imported ID has its records already.
 	source.SkipsMapEntries = p.Normalize && p.ID == nil
-	if err := p.parse(source, limits); err != nil {
+	if err := p.parse(c.cache, source, limits); err != nil {
 		return nil, err
 	}
 	d.hasExactIndexes = p.forms.compiled != digest{}
@@ -137,19 +139,41 @@ func (d *Definition) validate(limits schema.Limits) error {
 	return nil
 }
 
-func (p *Proposal) parse(source schema.Source, limits schema.Limits) error {
-	if source.Type == p.source.Type && source.Text == p.source.Text && limits == p.parsedWith &&
-		slices.Equal(source.Dependencies, p.source.Dependencies) {
+// parse checks a source. If that was done for an earlier proposal, it is parsed only when it is compared.
+func (p *Proposal) parse(cache *caches, source schema.Source, limits schema.Limits) error {
+	key := sourceDigest(source, limits)
+	if key == p.parsedFrom {
 		return nil
 	}
-	parsed, err := formats.Parse(source, limits)
-	if err != nil {
-		return Errorf(CodeInvalidSchema, "Invalid schema of type %s: %v", source.Type, err)
+	parse := sync.OnceValues(func() (schema.Schema, error) { return formats.Parse(source, limits) })
+	texts, found := cache.proposed.get(key)
+	if !found {
+		parsed, err := parse()
+		if err != nil {
+			return Errorf(CodeInvalidSchema, "Invalid schema of type %s: %v", source.Type, err)
+		}
+		texts = printedOf(parsed)
+		cache.proposed.add(key, texts, len(texts.canonical)+len(texts.normalized))
 	}
-	p.source, p.parsed, p.verdicts = source, parsed, map[comparison][]string{}
-	p.parsedWith = limits
-	p.texts = proposalTexts{given: source.Text, canonical: parsed.Canonical(), normalized: parsed.Normalized()}
-	p.forms = newForms(parsed)
-	p.sortedKeys = sync.OnceValue(func() digest { return digestOf(formats.SortKeys(parsed)) })
+	p.source, p.parsedFrom, p.forms, p.verdicts = source, key, texts.forms, map[comparison][]string{}
+	p.texts = proposalTexts{given: source.Text, canonical: texts.canonical, normalized: texts.normalized}
+	p.parsed = func() schema.Schema {
+		parsed, err := parse()
+		if err != nil {
+			panic(fmt.Sprintf("BUG: got %v from a schema that the parser has accepted before", err))
+		}
+		return parsed
+	}
+	p.sortedKeys = sync.OnceValue(func() digest { return digestOf(formats.SortKeys(p.parsed())) })
 	return nil
+}
+
+// sourceDigest identifies all that the result of the parser depends on.
+func sourceDigest(source schema.Source, limits schema.Limits) digest {
+	hash := sha256.New()
+	fmt.Fprintln(hash, source.Type, source.SkipsMapEntries, limits, len(source.Text), source.Text)
+	for _, d := range source.Dependencies {
+		fmt.Fprintln(hash, len(d.Name), d.Name, len(d.Text), d.Text)
+	}
+	return digest(hash.Sum(nil))
 }

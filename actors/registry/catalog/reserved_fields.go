@@ -43,7 +43,7 @@ func (n *candidate) checkReservedFields() (reasons []string) {
 	if len(reserved) == 0 {
 		return reasons
 	}
-	fields, err := topLevelFields(n.parsed)
+	fields, err := topLevelFields(n.parsed())
 	if err != nil {
 		return append(reasons, fmt.Sprintf("the fields cannot be compared with %s: %v", reservedProperty, err))
 	}
