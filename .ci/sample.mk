@@ -55,4 +55,4 @@ ci-chaos:
 
 # The mailboxes, the peer links and the WAL, which share memory between goroutines.
 ci-race:
-	@$(RUNNER) test race -race -short -timeout 30m -- ./actors/kit ./raftactor/link/... ./storage/walactor
+	@$(RUNNER) test race -race -short -timeout 30m -- ./actors/kit ./internal/rawio ./raftactor/link/... ./storage/walactor

@@ -66,8 +66,8 @@ func javaScenario(name, compression string, on testbed) scenario {
 // floodWithJava has the one JVM of Flood.java flood a new topic.
 func (b *bench) floodWithJava(ctx context.Context, s *system, compression string) (_ figures, err error) {
 	if b.javaProducer == nil {
-		b.javaProducer, err = spawn("java", "-Xmx512M", "-cp", b.kafka.classpath,
-			filepath.Join(b.kafka.dir, floodName))
+		b.javaProducer, err = spawn("java", "-Xmx512M", "--enable-native-access=ALL-UNNAMED",
+			"-cp", b.kafka.classpath, filepath.Join(b.kafka.dir, floodName))
 		if err != nil {
 			return nil, err
 		}
