@@ -19,8 +19,8 @@ const (
 type caches struct {
 	// stored has functions that parse a stored schema once, outside the lock of the cache.
 	stored textCache[*Definition, func() (schema.Schema, error)]
-	// proposed has the valid schemas that clients have sent, by sourceDigest. Each instance of a producer
-	// registers or looks up the same text, and finding its version needs no more than this.
+	// proposed has what clients have sent for a version that existed, by sourceDigest. Each instance of a
+	// producer registers or looks up the same text, and finding its version needs no more than this.
 	proposed textCache[digest, printed]
 }
 

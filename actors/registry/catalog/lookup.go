@@ -148,11 +148,11 @@ func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (f
 		}
 	}
 	if found != nil {
-		return found
+		return n.remember(found)
 	}
 	for v := range n.newestVersions(filter) {
 		if (n.hasSchema(v) || n.isRespelled(v) || n.inlines(v)) && accepts(v.Contract()) {
-			return v
+			return n.remember(v)
 		}
 	}
 	return nil

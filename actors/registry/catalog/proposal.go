@@ -139,7 +139,14 @@ func (d *Definition) validate(limits schema.Limits) error {
 	return nil
 }
 
-// parse checks a source. If that was done for an earlier proposal, it is parsed only when it is compared.
+// remember saves the next proposal of this schema the parsing, and returns v, which has the schema.
+func (n *candidate) remember(v *Version) *Version {
+	texts := printed{n.texts.canonical, n.texts.normalized, n.forms}
+	n.catalog.cache.proposed.add(n.parsedFrom, texts, len(texts.canonical)+len(texts.normalized))
+	return v
+}
+
+// parse checks a source. One that is remembered is parsed only when it is compared.
 func (p *Proposal) parse(cache *caches, source schema.Source, limits schema.Limits) error {
 	key := sourceDigest(source, limits)
 	if key == p.parsedFrom {
@@ -153,7 +160,6 @@ func (p *Proposal) parse(cache *caches, source schema.Source, limits schema.Limi
 			return Errorf(CodeInvalidSchema, "Invalid schema of type %s: %v", source.Type, err)
 		}
 		texts = printedOf(parsed)
-		cache.proposed.add(key, texts, len(texts.canonical)+len(texts.normalized))
 	}
 	p.source, p.parsedFrom, p.forms, p.verdicts = source, key, texts.forms, map[comparison][]string{}
 	p.texts = proposalTexts{given: source.Text, canonical: texts.canonical, normalized: texts.normalized}
