@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/bufferpool"
 )
 
 // Header is the header of a request. It also determines the version and the header of the response.
@@ -19,6 +21,8 @@ type Request struct {
 	Header
 	Body kmsg.Request // its version is set; record bytes and tags alias the frame, strings do not
 	Size int          // memory of the request in bytes: its frame and its decoded form
+	// Buffer is the request's reference to its frame. It is nil unless that is recycled.
+	Buffer *bufferpool.Buffer
 }
 
 // UnsupportedVersionError reports a request for an API or a version that the broker does not support. An

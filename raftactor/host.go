@@ -265,7 +265,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 			Grade: h.gradeFor(u.spec.Group), OnProbation: h.config.Lost.onProbation,
 			NeedsRepair: h.config.Lost.needsRepair, Successors: &h.successors, Tails: h.tails,
 			Prompt: u.spec.Prompt, HasReaders: u.spec.HasReaders,
-			Refuses: u.spec.Refuses, Unreadable: u.repair.unreadable != nil,
+			Refuses: u.spec.Refuses, IsTransient: u.spec.IsTransient, Unreadable: u.repair.unreadable != nil,
 			Skip: h.config.Skip, ReportSkip: h.config.ReportSkip, DefersLoss: u.spec.DefersLoss,
 		},
 		Name: u.spec.Name, Voters: u.spec.Voters, Former: u.spec.Former, Term: u.spec.Term,

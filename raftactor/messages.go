@@ -39,9 +39,10 @@ type Spec struct {
 	Adoptable  func(former wal.State) (_ *wal.State, ready bool)
 	// Open opens the machine. It runs in the applier's turn, and again whenever the unit is rebuilt.
 	Open applier.Open
-	// Prompt and HasReaders are those of group.CoreConfig.
-	Prompt     bool
-	HasReaders func() bool
+	// Prompt, IsTransient and HasReaders are those of group.CoreConfig.
+	Prompt      bool
+	IsTransient func(data []byte) bool
+	HasReaders  func() bool
 	// AnySource says that the machine can continue a snapshot transfer from any replica, even one that lags.
 	AnySource bool
 	// Refuses keeps a follower from filling its disk. It may be nil.

@@ -3,9 +3,7 @@ package kit
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync/atomic"
-	"unsafe"
 
 	"golang.org/x/sync/semaphore"
 )
@@ -79,14 +77,4 @@ func mustNotBeNegative(n int64) {
 	if n < 0 {
 		panic(fmt.Sprintf("BUG: got %d bytes, want none or more", n))
 	}
-}
-
-// Buffer allocates n bytes without zeroing them; n must be at least 1. It is for socket reads that either
-// fill the buffer or discard it, where zeroing would cost a fifth of the receive time. The standard library
-// exposes unzeroed memory only through strings.Builder.
-func Buffer(n int) []byte {
-	var b strings.Builder
-	b.Grow(n)
-	b.WriteByte(0)
-	return unsafe.Slice(unsafe.StringData(b.String()), n)
 }

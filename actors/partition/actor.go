@@ -95,8 +95,8 @@ func (a *Actor) onStarted(c *kit.Context) {
 			Voters: replica.Voters, Preferred: replica.Preferred,
 			Former: replica.Former, Term: replica.FirstTerm, AnySource: true,
 			DefersLoss: true, SkipsAfter: replica.skipsAfter, Adoptable: replica.adoptable,
-			HasReaders: replica.hasReaders,
-			Refuses:    func(data []byte) bool { return replica.pinsTooMuch() || options.refuses(data) },
+			HasReaders: replica.hasReaders, IsTransient: func(data []byte) bool { return !isCommand(data) },
+			Refuses: func(data []byte) bool { return replica.pinsTooMuch() || options.refuses(data) },
 			Open: func(state []byte, rebuild bool) (applier.Machine, error) {
 				return OpenMachine(replica, options, state, rebuild)
 			},

@@ -48,6 +48,9 @@ type CoreConfig struct {
 	Tails *TailBudget
 	// Refuses keeps a follower from filling its disk; see lowDisk. It may be nil.
 	Refuses Refuses
+	// IsTransient reports whether the machine keeps no reference to the data of an entry once it has applied
+	// it, so that its memory can be recycled. It may be nil.
+	IsTransient func(data []byte) bool
 	// Unreadable says that the machine is an applier.UnreadableError.Substitute, so the replica never leads.
 	Unreadable bool
 	// Skip may be nil, and then the entry is empty. ReportSkip may be nil too.
@@ -104,6 +107,7 @@ type Core struct {
 	proposals        proposals
 	snapshotTransfer snapshotTransfer
 	retention        retention
+	buffers          buffers
 	commitNotifier   commitNotifier
 	witnesses        witnessReplication
 	isr              isr
@@ -156,6 +160,7 @@ func (c *Core) connectParts(config CoreConfig) {
 	c.proposals = proposals{raft: node, log: log, members: members, out: out}
 	c.snapshotTransfer = snapshotTransfer{raft: node, log: log, members: members}
 	c.retention = retention{raft: node, log: log, members: members, pinning: log.last}
+	c.buffers = buffers{raft: node, log: log, isTransient: config.IsTransient}
 	c.commitNotifier = commitNotifier{
 		raft: node, log: log, members: members, retention: &c.retention, out: out, prompt: config.Prompt,
 		hasReaders: config.HasReaders,
@@ -245,6 +250,7 @@ func (c *Core) Step(m *raftpb.Message) {
 		c.learnCommitted(m)
 		if m.GetType() == raftpb.MsgApp {
 			c.caughtUp.await(m.GetTerm(), m.GetCommit())
+			c.buffers.received(m.GetEntries())
 		}
 		if c.raft.leading && m.GetType() == raftpb.MsgAppResp {
 			// A membership change may wait for this replica to catch up, or for acknowledgements of a probe.

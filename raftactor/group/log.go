@@ -137,7 +137,8 @@ func walEntries(entries []*raftpb.Entry, origins []origin) []wal.Entry {
 		if i < received {
 			converted[i].Sum = wal.SumOf(converted[i].Data)
 		} else {
-			converted[i].Sum, converted[i].Pins = origins[i-received].sum, origins[i-received].pins
+			o := &origins[i-received]
+			converted[i].Sum, converted[i].Pins, converted[i].Buffer = o.sum, o.pins, o.buffer
 		}
 	}
 	return converted

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/internal/countdown"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -26,6 +27,8 @@ type Propose struct {
 	Together *countdown.Countdown
 	// Pins is wal.Entry.Pins for the data of Request.
 	Pins int
+	// Buffer, unless it is nil, is a reference to that memory, which passes to the group.
+	Buffer *bufferpool.Buffer
 }
 
 // Confirm is a Propose.Request for a leadership check, as needed for a linearizable read. It is answered,
@@ -60,7 +63,8 @@ type LeaderChanged struct {
 	Ready        bool
 }
 
-// Step delivers Raft messages from another replica of the same group.
+// Step delivers Raft messages from another replica of the same group. The data of their entries belongs to
+// the group from then on.
 type Step struct {
 	Messages []*raftpb.Message
 }

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/internal/liveness"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -56,8 +57,9 @@ type prepared struct {
 
 // origin is what only the proposing replica knows of an entry; see wal.Entry.
 type origin struct {
-	sum  wal.Sum
-	pins int
+	sum    wal.Sum
+	pins   int
+	buffer *bufferpool.Buffer
 	// ownsMemory says that the entry is known to fill most of the buffer that it pins.
 	ownsMemory bool
 }
@@ -134,7 +136,7 @@ func (ps *proposals) offer(p *Propose) {
 		ps.pending.bytes += int64(len(r.Data))
 		ps.preparedBytes += int64(len(r.Data))
 		ownsMemory := p.Pins > 0 && p.Pins <= len(r.Data)+len(r.Data)/8+requestOverhead
-		ps.push(prepared{r.Data, origin{r.Sum, p.Pins, ownsMemory}, waiter})
+		ps.push(prepared{r.Data, origin{r.Sum, p.Pins, p.Buffer, ownsMemory}, waiter})
 	case r.Wait:
 		waiter.Wait, waiter.Answer = true, r.Answer
 		ps.push(prepared{waiter: waiter})
@@ -190,6 +192,7 @@ func (c *Core) submit() {
 	}
 	if c.proposals.entriesPrepared > 0 {
 		c.handleReady(c.proposals.stepProposal())
+		c.buffers.proposed(c.proposals.origins)
 		if slices.ContainsFunc(c.proposals.origins, func(o origin) bool { return !o.ownsMemory }) {
 			c.retention.pinning = max(c.retention.pinning, c.log.last)
 		}

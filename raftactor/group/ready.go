@@ -24,6 +24,7 @@ func (c *Core) Effects() *Effects {
 			c.finishTurn()
 		}
 	}
+	c.buffers.endTurn(c.out.next, c.retention.detached())
 	c.out.given, c.out.next = c.out.next, nil
 	return c.out.given
 }
@@ -94,6 +95,7 @@ func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 	if led == c.raft.leading && (!led || c.raft.term == term) {
 		return false
 	}
+	c.buffers.forget()
 	c.isr.reset()
 	c.witnesses.reset()
 	if c.raft.leading {

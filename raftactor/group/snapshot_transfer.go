@@ -165,6 +165,7 @@ func (c *Core) installed(state *Installed) {
 		panic("BUG: " + err.Error())
 	}
 	c.snapshotTransfer.installing--
+	c.buffers.forget()
 	c.log.tail.Restart(state.Index, state.Term)
 	c.log.handed = max(c.log.handed, state.Index)
 	c.log.noteApplied(state.Index, state.Term)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -35,23 +36,25 @@ type freshBatches struct {
 }
 
 type freshBatch struct {
-	place uint64
-	data  []byte // never changes, so a reader may keep it
-	cost  int64
+	place  uint64
+	data   []byte
+	buffer *bufferpool.Buffer // of data; may be nil
+	cost   int64
 }
 
 func placeOf(sequence uint32, position int64) uint64 { return uint64(sequence)<<32 | uint64(position) }
 
 // Offer implements wal.Keeper. It copies a batch that is only a small part of its request.
-func (s *Store) Offer(sequence uint32, position int64, group wal.GroupID, data []byte, pins int) {
+func (s *Store) Offer(sequence uint32, position int64, group wal.GroupID, e *wal.Entry) {
+	data, pins, buffer := e.Data, e.Pins, e.Buffer
 	f, st, limit := &s.fresh, s.streams.get(group), s.buffers.limit/freshShare
 	if st == nil || st.readUntil.Load() <= f.round.Load() || int64(len(data)) > limit/8 {
 		return
 	}
 	if pins > 2*len(data)+freshOverhead {
-		data, pins = bytes.Clone(data), 0
+		data, pins, buffer = bytes.Clone(data), 0, nil
 	}
-	added := freshBatch{placeOf(sequence, position), data, int64(max(pins, len(data)) + freshOverhead)}
+	added := freshBatch{placeOf(sequence, position), data, buffer.Retain(), int64(max(pins, len(data)) + freshOverhead)}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.list, f.bytes = append(f.list, added), f.bytes+added.cost
@@ -65,6 +68,7 @@ func (s *Store) Offer(sequence uint32, position int64, group wal.GroupID, data [
 func (s *Store) dropOldestFresh() {
 	f := &s.fresh
 	f.bytes -= f.list[0].cost
+	f.list[0].buffer.Release()
 	s.buffers.used.Add(-f.list[0].cost)
 	if f.list[0], f.list = (freshBatch{}), f.list[1:]; len(f.list) == 0 {
 		f.list = nil
@@ -96,18 +100,19 @@ func (p *Pieces) takeFresh(group wal.GroupID, batches []Batch, list []piece) boo
 	cost := f.fill(batches, list)
 	if cost == 0 || !p.store.buffers.take(cost) {
 		for i := range list {
-			list[i].data = nil
+			list[i].buffer.Release()
+			list[i].data, list[i].buffer = nil, nil
 		}
 		return false
 	}
-	p.fresh += cost
+	p.charged += cost
 	for len(list) > 0 {
 		list = list[max(p.joinTiny(list), 1):]
 	}
 	return true
 }
 
-// fill sets the data of the pieces, and returns their cost. That is 0 if a batch is not fresh.
+// fill sets the data and the buffers of the pieces, and returns their cost. That is 0 if a batch is not fresh.
 func (f *freshBatches) fill(batches []Batch, list []piece) (cost int64) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -120,6 +125,7 @@ func (f *freshBatches) fill(batches []Batch, list []piece) (cost int64) {
 			return 0
 		}
 		list[i].data = rest[at].data[list[i].position-b.position:][:list[i].size]
+		list[i].buffer = rest[at].buffer.Retain()
 		cost, rest = cost+rest[at].cost, rest[at+1:]
 	}
 	return cost

@@ -90,7 +90,7 @@ func TestFreshBatchesStayWithinTheirBudgetAndExpire(t *testing.T) {
 func TestAFreshBatchPinsNoLargeRequest(t *testing.T) {
 	f := withReader(t)
 	request := make([]byte, 1<<20)
-	f.Offer(1, 1<<20, wal.GroupID(1), request[:100], len(request))
+	f.Offer(1, 1<<20, wal.GroupID(1), &wal.Entry{Data: request[:100], Pins: len(request)})
 	if &f.fresh.list[0].data[0] == &request[0] {
 		t.Error("got a part of the request, want a copy")
 	}

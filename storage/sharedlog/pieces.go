@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -44,8 +45,8 @@ type Pieces struct {
 	store   *Store
 	list    []piece
 	handles []*handle
-	buffers []*[]byte
-	fresh   int64 // bytes of the budget; see takeFresh
+	buffers []*bufferpool.Buffer // into which pieces were read or joined
+	charged int64                // bytes of the budget, for these and for fresh batches
 
 	deferred   int64        // bytes; see deferred.go
 	returned   atomic.Int64 // the end of the bytes that readDeferred has returned
@@ -60,7 +61,8 @@ type piece struct {
 	offset, size int64 // within the Pieces
 	// data is nil unless the piece is fresh, or verified in a buffer. It reaches on over the pieces that are
 	// joined to it.
-	data []byte
+	data   []byte
+	buffer *bufferpool.Buffer // of a fresh batch; may be nil
 
 	expected expected
 }
@@ -111,7 +113,7 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 			p.list = slices.Grow(p.list, int(min((to-from)/int64(b.Size), maxPooledBatches))+1)
 		}
 		batches = append(batches, b)
-		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip, nil, expected{}})
+		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip, nil, nil, expected{}})
 		return nil
 	})
 	if p.Verified {
@@ -281,16 +283,20 @@ func (p *Pieces) Gone() bool {
 
 // Close releases the files and the buffers.
 func (p *Pieces) Close() {
+	if p.charged > 0 {
+		for i := range p.list {
+			p.list[i].buffer.Release()
+		}
+		for _, buffer := range p.buffers {
+			buffer.Release()
+		}
+		p.store.buffers.used.Add(-p.charged)
+	}
 	if p.HasDeferred() {
 		p.store.buffers.deferred.Add(-p.deferred)
-		p.deferred, p.list = 0, nil
 	}
-	for _, buffer := range p.buffers {
-		p.store.buffers.put(buffer)
-	}
-	if len(p.buffers) > 0 || p.fresh > 0 {
-		p.store.buffers.used.Add(-p.fresh)
-		p.buffers, p.list, p.fresh = nil, nil, 0
+	if p.charged > 0 || p.HasDeferred() {
+		p.buffers, p.list, p.charged, p.deferred = nil, nil, 0, 0
 	}
 	for _, h := range p.handles {
 		p.store.handles.release(h)

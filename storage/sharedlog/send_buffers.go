@@ -2,25 +2,20 @@ package sharedlog
 
 import (
 	"hash/crc32"
-	"math/bits"
-	"sync"
 	"sync/atomic"
+
+	"github.com/chronik-go/chronik/internal/bufferpool"
 )
 
 // Small batches are copied to the socket, since they are not worth a sendfile call each. A read that is sent
 // therefore verifies them in the buffers from which they are sent, and reads each byte once. Beyond the
 // budget of the buffers they are verified in place, and read again when they are sent.
 const (
-	// Buffers have the powers of two from smallestBuffer to spanBytes as their sizes.
-	smallestBuffer = 1 << 10
-	bufferSizes    = 9
 	// Batches under tinyBytes are joined in their buffer, since a write or a TLS record for each costs more.
 	tinyBytes = 4 << 10
 	// defaultBufferBytes is the default of LimitBuffers.
 	defaultBufferBytes = 64 << 20
 )
-
-var bufferPools [bufferSizes]sync.Pool
 
 // sendBuffers is the budget of the buffers of one Store.
 type sendBuffers struct {
@@ -33,8 +28,6 @@ type sendBuffers struct {
 // Store.
 func (s *Store) LimitBuffers(bytes int64) { s.buffers.limit = bytes }
 
-func sizeClass(size int) int { return bits.Len(uint((size - 1) / smallestBuffer)) }
-
 // take reserves bytes, unless the budget is used up.
 func (b *sendBuffers) take(bytes int64) bool {
 	if b.used.Add(bytes) > b.limit {
@@ -42,23 +35,6 @@ func (b *sendBuffers) take(bytes int64) bool {
 		return false
 	}
 	return true
-}
-
-// get returns a buffer of at least that size, or nil if the budget is used up.
-func (b *sendBuffers) get(size int) *[]byte {
-	class := sizeClass(size)
-	if size = smallestBuffer << class; !b.take(int64(size)) {
-		return nil
-	}
-	if buffer, found := bufferPools[class].Get().(*[]byte); found {
-		return buffer
-	}
-	return new(make([]byte, size))
-}
-
-func (b *sendBuffers) put(buffer *[]byte) {
-	b.used.Add(-int64(len(*buffer)))
-	bufferPools[sizeClass(len(*buffer))].Put(buffer)
 }
 
 // load reads the small ones of the batches into buffers, and verifies them there. list has their pieces. It
@@ -96,13 +72,14 @@ func (p *Pieces) load(batches []Batch, list []piece) {
 	last.size = wanted
 }
 
+// newBuffer returns memory that is valid until Close, or nil if the budget is used up.
 func (p *Pieces) newBuffer(size int64) []byte {
-	buffer := p.store.buffers.get(int(size))
-	if buffer == nil {
+	if !p.store.buffers.take(size) {
 		return nil
 	}
-	p.buffers = append(p.buffers, buffer)
-	return (*buffer)[:size]
+	memory := bufferpool.Take(int(size))
+	p.buffers, p.charged = append(p.buffers, bufferpool.Own(memory)), p.charged+size
+	return memory
 }
 
 // loadSpan reads batches that lie near each other with one call, and leaves the bytes between them in the

@@ -119,7 +119,7 @@ func (s *Store) ReadIntact(batches []Batch, buffer []byte) int {
 		if err != nil {
 			break
 		}
-		p.list = append(p.list, piece{h.file, h, b.position, p.Len(), int64(b.Size), nil, expected{}})
+		p.list = append(p.list, piece{h.file, h, b.position, p.Len(), int64(b.Size), nil, nil, expected{}})
 	}
 	if len(p.list) > 1 && isCold(p.list) {
 		prefetchSmall(p.list)

@@ -14,8 +14,9 @@ type Keeper interface {
 	// Add receives each entry that is written or replayed, in log order, with the position of its data in a
 	// file. It reports whether the keeper wants that file. data is valid only during the call.
 	Add(file uint32, position int64, group GroupID, data []byte) bool
-	// Offer follows Add for a written entry with Entry.Pins. The keeper may retain data.
-	Offer(file uint32, position int64, group GroupID, data []byte, pins int)
+	// Offer follows Add for a written entry with Entry.Pins. The keeper may keep its data, with a reference
+	// of its own to Entry.Buffer.
+	Offer(file uint32, position int64, group GroupID, e *Entry)
 	// Checkpointed receives Checkpoint.Machine of a group's current checkpoint, once that is durable.
 	Checkpointed(group GroupID, machine []byte)
 	// Removed is called once the removal of a group is durable.

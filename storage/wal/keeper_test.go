@@ -162,4 +162,4 @@ func TestOnlyWantedFilesAreSealedAndKept(t *testing.T) {
 	}
 }
 
-func (r *recorder) Offer(uint32, int64, wal.GroupID, []byte, int) {}
+func (r *recorder) Offer(uint32, int64, wal.GroupID, *wal.Entry) {}

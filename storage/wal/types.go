@@ -1,5 +1,7 @@
 package wal
 
+import "github.com/chronik-go/chronik/internal/bufferpool"
+
 // GroupID names a Raft group on this node.
 type GroupID uint64
 
@@ -12,6 +14,8 @@ type Entry struct {
 	// Pins is the size of the buffer that Data is a part of, if this process has verified Data and will never
 	// change it. Otherwise it is 0. Only Append looks at it.
 	Pins int
+	// Buffer is not nil if that buffer is recycled. The caller has a reference until the entry is durable.
+	Buffer *bufferpool.Buffer
 }
 
 // HardState has the term, the vote and the commit index that Raft must remember.

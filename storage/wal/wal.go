@@ -178,7 +178,7 @@ func (w *WAL) indexEntries(g *group, entries []Entry, at int64) int64 {
 		size := len(e.Data)
 		w.current.offer(w.options.Keeper, at, g.id, e.Data)
 		if k := w.options.Keeper; k != nil && e.Pins > 0 {
-			k.Offer(uint32(w.current.sequence), at+recordHeaderSize, g.id, e.Data, e.Pins)
+			k.Offer(uint32(w.current.sequence), at+recordHeaderSize, g.id, e)
 		}
 		g.add(e.Term, ref{uint32(w.current.sequence), uint32(at), uint32(size)})
 		at += recordHeaderSize + int64(size)

@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api"
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/internal/slotpool"
 	"github.com/chronik-go/chronik/protocol"
@@ -227,12 +228,17 @@ func (r *reader) next() error {
 // take turns a frame into a message for the actor: a decoded request, or a response of the
 // saslAuthenticator.
 func (r *reader) take(frame []byte, held *cost) (received, error) {
+	memory, frame := frame, slices.Clip(frame)
 	passes, err := r.sasl.passes(frame)
 	switch {
 	case err != nil:
 		return received{}, err
 	case passes:
-		return r.open(frame, held)
+		m, err := r.open(frame, held)
+		if m.request != nil && isProduce(frame) {
+			m.request.Buffer = bufferpool.Own(memory)
+		}
+		return m, err
 	}
 	begun := r.env.Now()
 	until, cancel := context.WithTimeout(r.stop, r.settings.MaxLogin)
@@ -334,6 +340,11 @@ func (r *reader) await(bytes int, timeout, slack time.Duration) error {
 // keyBytes is the length of the API key at the start of a request.
 const keyBytes = 2
 
+// isProduce reports whether the start of a request shows that it is a Produce request.
+func isProduce(start []byte) bool {
+	return len(start) >= keyBytes && binary.BigEndian.Uint16(start) == uint16(kmsg.Produce)
+}
+
 // body reads a request of known size.
 func (r *reader) body(size int) ([]byte, *cost, error) {
 	if r.sasl.state != saslComplete {
@@ -344,7 +355,7 @@ func (r *reader) body(size int) ([]byte, *cost, error) {
 		if err := r.await(keyBytes, r.settings.MaxStall, 0); err != nil {
 			return nil, nil, explainTimeout(err, errStalled)
 		}
-		if binary.BigEndian.Uint16(r.head[r.from:]) == uint16(kmsg.Produce) {
+		if isProduce(r.head[r.from:r.end]) {
 			burst = r.settings.ProduceBurst
 		} else {
 			from = &r.large
@@ -377,7 +388,7 @@ func (r *reader) preAuthBody(size int) ([]byte, *cost, error) {
 
 // fillFrame reads into a buffer that grows with the data that has arrived. Its first bytes are held already.
 func (r *reader) fillFrame(held *cost, first, size int) ([]byte, error) {
-	frame := newFrame(first, size)
+	frame := newFrame(first, size, r.head[r.from:r.end])
 	got := copy(frame, r.head[r.from:r.end])
 	r.from += got
 	for {
@@ -386,31 +397,35 @@ func (r *reader) fillFrame(held *cost, first, size int) ([]byte, error) {
 		}
 		got = len(frame)
 		if got == size {
-			return slices.Clip(frame), nil
+			return frame, nil
 		}
 		next := min(size, growth*got)
 		if err := held.grow(next - got); err != nil {
 			return nil, err
 		}
-		larger := newFrame(next, size)
+		larger := newFrame(next, size, frame)
 		copy(larger, frame)
 		frame = larger
 	}
 }
 
-// newFrame returns a buffer for n bytes of a request. The last buffer of a large request
-// has room for the start of the next one, which saves a read.
-func newFrame(n, size int) []byte {
-	if n < size || size <= firstStep {
-		return kit.Buffer(n)
+// newFrame returns a buffer for n bytes of a request that begins with start. The last buffer of a large
+// request has room for the start of the next one, which saves a read.
+func newFrame(n, size int, start []byte) []byte {
+	allocate, room := bufferpool.Allocate, 0
+	if n == size && isProduce(start) {
+		allocate = bufferpool.Take
 	}
-	return kit.Buffer(n + headSize)[:n]
+	if n == size && size > firstStep {
+		room = headSize
+	}
+	return allocate(n + room)[:n]
 }
 
 // fill reads all of buf. What it reads into the spare capacity goes to r.head, which must have been used up.
 func (r *reader) fill(buf []byte) error {
 	for got := 0; got < len(buf); {
-		step, limit := min(len(buf), got+readStep), min(cap(buf), got+readStep)
+		step, limit := min(len(buf), got+readStep), min(cap(buf), len(buf)+headSize, got+readStep)
 		if err := r.setDeadline(r.settings.MaxStall, 0); err != nil {
 			return err
 		}

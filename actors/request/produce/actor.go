@@ -187,7 +187,8 @@ func (a *Actor) onStopped() {
 // Propose sends the appends of a request, except for those with one of the refused tokens, which are in the
 // order of the proposals. The replies go to the write actor, which may already be running.
 func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint64) {
-	timeout := g.timeLeft()
+	timeout, buffer := g.timeLeft(), g.buffer
+	g.buffer = nil
 	var together *countdown.Countdown
 	if count := len(proposals) - len(refused); count > 1 {
 		together = countdown.New(count)
@@ -202,8 +203,9 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 		call.Send(proposal.Replica.Core, actor, timeout, func(to kit.Address) kit.Request {
 			return group.Propose{
 				Request: proposal.request(), ReplyTo: to, Token: proposal.Token, Together: together,
-				Pins: max(g.requestBytes, cap(proposal.Append.Batch)),
+				Pins: max(g.requestBytes, cap(proposal.Append.Batch)), Buffer: buffer.Retain(),
 			}
 		})
 	}
+	buffer.Release()
 }

@@ -43,6 +43,7 @@ func Begin(env *request.Env, client request.Client, r *protocol.Request) (*Gathe
 	b.gather = &Gather{
 		transaction:  transaction,
 		requestBytes: r.Size,
+		buffer:       r.Buffer,
 		response:     kmsg.NewPtrProduceResponse(),
 		hints:        hints{version: body.Version, listener: client.Listener, env: env},
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -26,10 +27,11 @@ type Gather struct {
 	transaction  *transaction // nil if there are no transactional batches
 	unvalidated  []unvalidated
 	hints        hints
-	requestBytes int           // the memory that each of its batches keeps in use
-	slot         uint64        // by which the parent knows the request
-	began        time.Time     // when the write actor got the request
-	timeout      time.Duration // from then on
+	requestBytes int                // the memory that each of its batches keeps in use
+	buffer       *bufferpool.Buffer // of the request, until its appends are proposed
+	slot         uint64             // by which the parent knows the request
+	began        time.Time          // when the write actor got the request
+	timeout      time.Duration      // from then on
 }
 
 // pendingAppend tracks one proposed append and points to its entry in the response.

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/grpc/mem"
 
-	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/internal/bytereader"
 )
 
@@ -126,7 +126,9 @@ func (r *buffersReader) Read(b []byte) (int, error) {
 }
 
 // take returns a copy of the next n bytes. If fewer remain, it marks r as failed.
-func (s *source) take(r *reader, n uint64) []byte {
+func (s *source) take(r *reader, n uint64) []byte { return s.takeInto(bufferpool.Allocate, r, n) }
+
+func (s *source) takeInto(allocate func(int) []byte, r *reader, n uint64) []byte {
 	if r.Failed() || s.err != nil || n > uint64(s.rest) {
 		r.Fail()
 		return nil
@@ -134,7 +136,7 @@ func (s *source) take(r *reader, n uint64) []byte {
 	if n == 0 {
 		return nil
 	}
-	b := kit.Buffer(int(n))
+	b := allocate(int(n))
 	s.read(b)
 	return b
 }

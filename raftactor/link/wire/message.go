@@ -5,6 +5,8 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/chronik-go/chronik/internal/bufferpool"
 )
 
 // Presence flags for the fields of a Raft message. In a few places raft distinguishes an absent field from a
@@ -202,7 +204,7 @@ func decodeEntries(r *reader, bodies *source, m *message) {
 		e.kind, e.term, e.index = raftpb.EntryType(flags&entryType), term, index
 		e.Type, e.Term, e.Index = &e.kind, &e.term, &e.index
 		m.Entries[i] = &e.Entry
-		if e.Data = bodies.take(r, r.Uvarint()); r.Failed() {
+		if e.Data = bodies.takeInto(bufferpool.Take, r, r.Uvarint()); r.Failed() {
 			return
 		}
 	}
