@@ -16,12 +16,13 @@ const (
 
 // Read reads from a non-blocking file. It returns EAGAIN if there is nothing to read.
 func Read(file uintptr, memory []byte) (int, error) {
+	defer afterRead()
 	return nonBlocking(unix.SYS_READ, file, unsafe.Pointer(unsafe.SliceData(memory)), min(len(memory), maxBytes))
 }
 
 // Writev writes a first part of the buffers to a non-blocking file. It returns EAGAIN if that is full.
 func Writev(file uintptr, buffers [][]byte) (int, error) {
-	if len(buffers) != 1 {
+	if beforeWrite(); len(buffers) != 1 {
 		return writeSeveral(file, buffers)
 	}
 	start := unsafe.Pointer(unsafe.SliceData(buffers[0]))

@@ -1,7 +1,6 @@
 package sharedlog
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 	"sync"
@@ -52,9 +51,12 @@ func (s *Store) Offer(sequence uint32, position int64, group wal.GroupID, e *wal
 		return
 	}
 	if pins > 2*len(data)+freshOverhead {
-		data, pins, buffer = bytes.Clone(data), 0, nil
+		data = append(bufferpool.Take(len(data))[:0], data...)
+		pins, buffer = cap(data), bufferpool.Own(data)
+	} else {
+		buffer.Retain()
 	}
-	added := freshBatch{placeOf(sequence, position), data, buffer.Retain(), int64(max(pins, len(data)) + freshOverhead)}
+	added := freshBatch{placeOf(sequence, position), data, buffer, int64(max(pins, len(data)) + freshOverhead)}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.list, f.bytes = append(f.list, added), f.bytes+added.cost

@@ -86,7 +86,7 @@ var scratches = sync.Pool{New: func() any { return new([scratchSize]byte) }}
 // These limits bound a non-blocking write by the actor.
 const (
 	maxTryBytes   = small // Larger replies hold a share of a budget until they are sent.
-	maxTryBuffers = 256
+	maxTryBuffers = 256   // What one system call does not take is copied, and left to the writer's goroutine.
 	maxTryFrames  = 64
 	// keptBuffers is how many an idle connection keeps the slice for.
 	keptBuffers = 4

@@ -201,6 +201,8 @@ func (p *producer) onProduced(record *kgo.Record, err error) {
 	}
 	one.Records++
 	one.Last = record.Offset
+	// The other records of its block keep this one in memory; see blocks.
+	record.Key, record.Value, record.Headers = nil, nil, nil
 }
 
 // Written describes the records that the cluster has acknowledged.
