@@ -76,6 +76,15 @@ func (b *Buffer) Retain() *Buffer {
 	return b
 }
 
+// RetainFor is Retain if data is a part of the memory, and otherwise returns nil.
+func (b *Buffer) RetainFor(data []byte) *Buffer {
+	start := uintptr(unsafe.Pointer(unsafe.SliceData(data)))
+	if b == nil || start-uintptr(unsafe.Pointer(b.first)) >= uintptr(b.size) {
+		return nil
+	}
+	return b.Retain()
+}
+
 // Release ends a reference. The caller must not use the memory afterwards.
 func (b *Buffer) Release() {
 	if b == nil {

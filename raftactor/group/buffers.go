@@ -15,7 +15,8 @@ import (
 // or copied the entry. It is released only if all three are known to be done by then:
 //
 //   - The WAL and the applier are done with an entry that is applied, since only durable ones are applied.
-//   - A link is done with an entry that it was given once, and that its peer has acknowledged.
+//   - A link is done with an entry that it was given once, and that its peer has acknowledged. A peer that
+//     has the entry from a snapshot may acknowledge it earlier, and then ignores what the link brings.
 //
 // Whatever makes that uncertain, such as a repeated append, a snapshot or a change of the leadership, makes
 // the core forget all references, and leaves their memory to the garbage collector.
@@ -29,8 +30,9 @@ type buffers struct {
 }
 
 type heldBuffer struct {
-	index  uint64
-	buffer *bufferpool.Buffer
+	index    uint64
+	buffer   *bufferpool.Buffer
+	isCopied bool // The tail replaces the entry with a copy when it becomes old.
 }
 
 // sentEntries says that the entries after acknowledged, up to last, may still be in the link to a replica.
@@ -39,7 +41,7 @@ type sentEntries struct{ replica, acknowledged, last uint64 }
 // proposed takes the references of the last entries of the log.
 func (b *buffers) proposed(origins []origin) {
 	for i := range origins {
-		b.hold(b.log.last-uint64(len(origins)-1-i), origins[i].buffer)
+		b.hold(heldBuffer{b.log.last - uint64(len(origins)-1-i), origins[i].buffer, !origins[i].ownsMemory})
 	}
 }
 
@@ -48,40 +50,45 @@ func (b *buffers) received(entries []*raftpb.Entry) {
 	for _, e := range entries {
 		data := e.GetData()
 		if b.isTransient != nil && e.GetType() == raftpb.EntryNormal && len(data) > 0 && b.isTransient(data) {
-			b.hold(e.GetIndex(), bufferpool.Own(data))
+			b.hold(heldBuffer{index: e.GetIndex(), buffer: bufferpool.Own(data)})
 		}
 	}
 }
 
-func (b *buffers) hold(index uint64, buffer *bufferpool.Buffer) {
-	if b.held.len() > 0 && b.held.last().index >= index {
+func (b *buffers) hold(one heldBuffer) {
+	if b.held.len() > 0 && b.held.last().index >= one.index {
 		b.held = queue[heldBuffer]{}
 	}
-	if buffer != nil {
-		b.held.push(heldBuffer{index, buffer})
+	if one.buffer != nil {
+		b.held.push(one)
 	}
 }
 
 // forget gives up all references without releasing them.
 func (b *buffers) forget() { b.held, b.sent = queue[heldBuffer]{}, nil }
 
-// endTurn notes the entries that the effects send, and ends the references up to an index. out may be nil.
-func (b *buffers) endTurn(out *Effects, detached uint64) {
+// endTurn notes the entries that the effects send, and ends the references of those that are trimmed. It also
+// ends them up to the index copied, up to which the tail has copied each entry that has isCopied. out may be
+// nil.
+func (b *buffers) endTurn(out *Effects, copied uint64) {
 	if b.held.len() == 0 {
 		return
 	}
-	if b.held.last().index > b.log.last || out != nil && !b.noteSent(out.Send) { // Raft has rejected entries.
+	isRejected := b.held.last().index > b.log.last
+	if isRejected || out != nil && !b.noteSent(out.Send) {
 		b.forget()
 		return
 	}
-	if b.held.first().index > detached {
+	trimmed := b.log.tail.PrevIndex()
+	if b.held.first().index > max(trimmed, copied) {
 		return
 	}
 	b.noteAcknowledged()
-	for b.held.len() > 0 && b.held.first().index <= detached {
+	for b.held.len() > 0 && b.held.first().index <= max(trimmed, copied) {
 		one := b.held.pop()
+		isInTail := one.index > trimmed && !one.isCopied
 		isInLink := func(s sentEntries) bool { return s.acknowledged < one.index && one.index <= s.last }
-		if one.index <= b.log.applied && !slices.ContainsFunc(b.sent, isInLink) {
+		if !isInTail && one.index <= b.log.applied && !slices.ContainsFunc(b.sent, isInLink) {
 			one.buffer.Release()
 		}
 	}

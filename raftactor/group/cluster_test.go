@@ -373,7 +373,11 @@ func (c *cluster) propose(r *replica) {
 			asked, c.behind[c.token] = Confirm{}, len(c.committed)
 		}
 		c.open[c.token] = request
-		batch = append(batch, Propose{Request: asked, Token: c.token})
+		p := Propose{Request: asked, Token: c.token}
+		if asked == any(request) {
+			p = pooledProposal(request, c.token, c.token%5 > 0)
+		}
+		batch = append(batch, p)
 	}
 	r.core.Propose(batch)
 	r.run()

@@ -24,7 +24,7 @@ func (c *Core) Effects() *Effects {
 			c.finishTurn()
 		}
 	}
-	c.buffers.endTurn(c.out.next, c.retention.detached())
+	c.buffers.endTurn(c.out.next, c.retention.copied())
 	c.out.given, c.out.next = c.out.next, nil
 	return c.out.given
 }

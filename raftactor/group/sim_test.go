@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -49,7 +50,11 @@ func (d *disk) write(u wal.Update) {
 	if len(u.Entries) > 0 {
 		first := u.Entries[0].Index
 		keep := slices.DeleteFunc(slices.Clone(d.state.Entries), func(e wal.Entry) bool { return e.Index >= first })
-		d.state.Entries = append(keep, u.Entries...)
+		for _, e := range u.Entries {
+			e.Data, e.Buffer = slices.Clone(e.Data), nil
+			keep = append(keep, e)
+		}
+		d.state.Entries = keep
 	}
 }
 
@@ -85,6 +90,10 @@ type staleRefusal struct{ known int }
 func (e staleRefusal) Error() string { return fmt.Sprintf("refused after %d", e.known) }
 
 func (p *preparer) Prepare(request any) applier.Prepared {
+	pooled, isPooled := request.(pooledRequest)
+	if isPooled {
+		request = pooled.text
+	}
 	text := request.(string)
 	switch {
 	case strings.HasPrefix(text, "refuse"):
@@ -99,7 +108,7 @@ func (p *preparer) Prepare(request any) applier.Prepared {
 		panic("prepare failed")
 	}
 	p.next++
-	return applier.Prepared{Data: fmt.Appendf(nil, "%d:%s", p.next-1, text)}
+	return applier.Prepared{Data: fmt.Appendf(pooled.memory[:0], "%d:%s", p.next-1, text)}
 }
 
 // apply applies entries and returns the results by index.
@@ -173,6 +182,7 @@ func (r *replica) boot(voters []uint64) error {
 	core, err := NewCore(CoreConfig{
 		Group: 1, Replica: r.id, Incarnation: r.incarnation, Log: quietLogger{}, Alive: r.alive, Want: r.want,
 		Leaving: r.leaving, NodeOf: r.nodeOf, Tails: r.tails, DefersLoss: r.defersLoss,
+		IsTransient: func([]byte) bool { return true },
 	}, state)
 	if err != nil {
 		return err
@@ -211,7 +221,7 @@ const msgCommit = raftpb.MsgReadIndexResp
 func (r *replica) step(m *raftpb.Message) {
 	r.core.AppliedSilently(r.progress)
 	if m.GetType() != msgCommit {
-		r.core.Step(m)
+		r.core.Step(withData(m, func(data []byte) []byte { return append(bufferpool.Take(len(data))[:0], data...) }))
 	} else {
 		r.core.StepCommit(Commit{Term: m.GetTerm(), Index: m.GetCommit(), Old: m.GetVote()})
 	}
@@ -220,8 +230,19 @@ func (r *replica) step(m *raftpb.Message) {
 func (r *replica) send(messages []*raftpb.Message) {
 	for _, m := range messages {
 		r.tracef("send: %s", describeMessage(m))
-		r.outbox = append(r.outbox, proto.Clone(m).(*raftpb.Message))
+		r.outbox = append(r.outbox, withData(m, func(data []byte) []byte { return data })) // A link reads it later.
 	}
+}
+
+// withData copies a message, and maps the data of its entries.
+func withData(m *raftpb.Message, of func([]byte) []byte) *raftpb.Message {
+	copied := proto.Clone(m).(*raftpb.Message)
+	for i, e := range m.GetEntries() {
+		if len(e.GetData()) > 0 {
+			copied.Entries[i].Data = of(e.GetData())
+		}
+	}
+	return copied
 }
 
 func (r *replica) sendCommit(e *Effects) {

@@ -79,8 +79,8 @@ func (r *retention) ageTo(index uint64) {
 	r.log.tail.Detach(before, min(index, r.pinning))
 }
 
-// detached returns the index up to which the tail no longer uses the memory in which entries have arrived.
-func (r *retention) detached() uint64 { return max(r.log.tail.PrevIndex(), min(r.old, r.pinning)) }
+// copied returns the index up to which no entry in the tail pins more than its own memory.
+func (r *retention) copied() uint64 { return min(r.old, r.pinning) }
 
 // ageAll makes all applied entries of an idle leader old. It reports whether the followers have something to
 // trim. Only then are they told, so a group with small and rare entries sends nothing.

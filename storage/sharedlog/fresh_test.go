@@ -5,7 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/chronik-go/chronik/internal/bufferpool"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -112,5 +114,24 @@ func TestUnsentFreshBatchesCountTowardsTheBudget(t *testing.T) {
 	}
 	if held < limit/2 || held > limit || f.buffers.used.Load() != f.fresh.bytes {
 		t.Errorf("got %d bytes held, and then %d in use", held, f.buffers.used.Load())
+	}
+}
+
+func TestAFreshBatchIsRecycledAfterItsLastReader(t *testing.T) {
+	f := withReader(t)
+	want := batch.Build(batch.Options{BaseOffset: 1}, batch.Record{Timestamp: 1001, Value: make([]byte, SendBytes)})
+	data := append(bufferpool.Take(len(want))[:0], want...)
+	buffer := bufferpool.Own(data)
+	f.batches[1] = append(f.batches[1], want)
+	f.update(wal.Update{Group: 1, Entries: []wal.Entry{{Term: 1, Index: 2, Data: data, Pins: len(data), Buffer: buffer}}})
+	buffer.Release()
+	p, err := f.fetched(1, len(want))
+	f.must(err)
+	f.ExpireFresh()
+	if f.ExpireFresh(); len(f.fresh.list) > 0 || !bytes.Equal(p.Memory(0), want) {
+		t.Fatal("want the batch in memory for its reader, after it has expired")
+	}
+	if p.Close(); bytes.Equal(data, want) {
+		t.Error("the memory was not released")
 	}
 }

@@ -203,7 +203,8 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 		call.Send(proposal.Replica.Core, actor, timeout, func(to kit.Address) kit.Request {
 			return group.Propose{
 				Request: proposal.request(), ReplyTo: to, Token: proposal.Token, Together: together,
-				Pins: max(g.requestBytes, cap(proposal.Append.Batch)), Buffer: buffer.Retain(),
+				Pins:   max(g.requestBytes, cap(proposal.Append.Batch)),
+				Buffer: buffer.RetainFor(proposal.Append.Batch),
 			}
 		})
 	}
