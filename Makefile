@@ -176,8 +176,8 @@ bench: ## measure the broker alone and beside a minimal program (the floor); nee
 BEFORE  = before=$$(tests/compat/upgrade/build.sh) || exit
 LENGTHS := -rounds 3 -long-rounds 1 -fixed-rate-for 4s -sustained 12s -stored-mib 1024
 
-bench-publish: ## measure for the manual and the README, beside the last release, and rewrite their tables; needs root and 45 minutes
-	$(BEFORE); go run ./tests/bench/peers -scenarios published $(LENGTHS) -max-warm 100s -before "$$before" \
+bench-publish: ## measure for the manual and the README, and rewrite their tables; needs root and an hour; continues an interrupted run
+	go run ./tests/bench/peers -scenarios published -rounds 3 -fixed-rate-for 4s -resume \
 	  -json tests/bench/published.json; status=$$?; go test -count=1 ./tests/bench/tables -update && exit $$status
 
 bench-goals: ## measure each scenario with a goal beside Kafka and the last release, and print the goals; needs root

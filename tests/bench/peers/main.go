@@ -31,6 +31,7 @@ type bench struct {
 
 	args     []string // the command line
 	jsonFile string
+	resume   bool              // continue the interrupted run of jsonFile
 	revision string            // Git commit of the server, if it was built here
 	versions map[string]string // of the measured software
 	sizes    sizes
@@ -106,6 +107,7 @@ func run(ctx context.Context, args []string) error {
 	flags.StringVar(&folder, "dir", "tests/bench/results", "folder on the disk to measure")
 	flags.BoolVar(&b.memory, "memory", false, "let -dir lie in memory, to see what is left without a disk")
 	flags.StringVar(&b.jsonFile, "json", "", "write the results to this file, and not to standard output")
+	flags.BoolVar(&b.resume, "resume", false, "if -json has an interrupted run of this command, complete it")
 	small := flags.Bool("small", false, "use little data on dedicated nodes, to check that the scenarios work")
 	timeout := flags.Duration("timeout", 24*time.Hour, "stop after this time and report what was measured")
 	if err := flags.Parse(args); err != nil {
@@ -172,6 +174,11 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 		return err
 	}
 	b.versions = b.findVersions()
+	if b.resume {
+		if chosen, err = b.resumeRun(chosen); err != nil {
+			return err
+		}
+	}
 	if !b.short && b.warm > 0 {
 		// The kernel usually reuses the pages that were freed last, so this is enough for a flood.
 		if err := stats.TouchMemory(int64(2 * b.duration.Seconds() * maxBytesPerSecond)); err != nil {
@@ -190,12 +197,15 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 func (b *bench) result(interrupted bool) (*result, error) {
 	machine, err := describeMachine()
 	return &result{
-		Command: "go run ./tests/bench/peers " + strings.Join(withoutPaths(b.args), " "),
-		Date:    time.Now().UTC().Format(time.DateOnly), Machine: machine, Versions: b.versions,
+		Command: b.command(), Date: time.Now().UTC().Format(time.DateOnly), Machine: machine, Versions: b.versions,
 		Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows, Goals: evaluateGoals(goals, b.rows),
 		Actors: b.kinds, WarmUps: b.warmUps, ScenarioSeconds: b.seconds, Failures: b.failures,
 		Interrupted: interrupted,
 	}, err
+}
+
+func (b *bench) command() string {
+	return "go run ./tests/bench/peers " + strings.Join(withoutPaths(b.args), " ")
 }
 
 // withoutPaths replaces the absolute paths among args, which mean nothing on another machine, by their last

@@ -72,7 +72,9 @@ func (b *bench) runTestbed(ctx context.Context, on testbed, chosen []*scenario) 
 			sc.keepFixture = sc.sharesFixture && i+1 < len(chosen) && chosen[i+1].sharesFixture
 			begun := time.Now()
 			err = b.runScenario(ctx, sc, systems)
-			b.seconds[sc.name] = time.Since(begun).Seconds()
+			if ctx.Err() == nil { // Only a complete scenario has a time; see resumeRun.
+				b.seconds[sc.name] = time.Since(begun).Seconds()
+			}
 		}
 		if ctx.Err() != nil {
 			return

@@ -13,16 +13,25 @@ import (
 
 // published names the scenarios of docs/internals/performance.md, each with the systems that its tables
 // compare Chronik with. Package tests/bench/tables chooses the rows. The build of -before runs all of them.
-var published = map[string][]string{
+var published = withLightLoads(map[string][]string{
 	"idle-1": {kafkaName, natsName}, "start": {kafkaName, natsName},
-	"produce-1k": {kafkaName, flushName, floorName, natsName}, "produce-p100": {kafkaName},
-	"produce-p1000": {kafkaName}, "consume": {kafkaName, floorName}, "consume-cold": {kafkaName},
-	"consume-behind": {kafkaName}, "serial": {kafkaName, flushName, floorName, natsName},
-	"java": {kafkaName}, "java-lz4": {kafkaName}, "java-zstd": {kafkaName},
-	"latency-1000": {kafkaName}, "light": {kafkaName}, "keyed": {kafkaName},
-	"sustained-p6": {kafkaName}, "sustained-p100": {kafkaName}, "sustained-p1000": {kafkaName},
-	"sustained-compacted": {kafkaName}, "failover-rf3": {kafkaName},
+	"produce-1k": {kafkaName, flushName, floorName, natsName}, "consume": {kafkaName, floorName},
+	"consume-cold": {kafkaName}, "consume-behind": {kafkaName},
+	"serial": {kafkaName, flushName, floorName, natsName},
+	"java":   {kafkaName}, "java-lz4": {kafkaName}, "java-zstd": {kafkaName}, "latency-1000": {kafkaName},
+	"sustained-p100": {kafkaName}, "sustained-p1000": {kafkaName}, "failover-rf3": {kafkaName},
 	"hung-disk-rf3": {kafkaName}, "stage-shards1": nil, "stage-shards4": nil, "four-disks": nil,
+})
+
+// withLightLoads adds the floods and the paced load, on one node and on three, also over TLS.
+func withLightLoads(set map[string][]string) map[string][]string {
+	for _, prefix := range []string{"", "rf3-", "tls-", "tls-rf3-"} {
+		set[prefix+"paced"] = []string{kafkaName}
+		for _, f := range lightFloods {
+			set[prefix+"flood-"+f.name] = []string{kafkaName}
+		}
+	}
+	return set
 }
 
 const (

@@ -47,6 +47,7 @@ var costs = []struct {
 	{"ms until a reader at a follower has a record", virtual(followerDelay), 0},
 	{"bytes allocated for a produce and a fetch of 1 partition", virtual(allocatedBytes(1)), allocationTolerance},
 	{"bytes allocated for a produce and a fetch of 500 partitions", virtual(allocatedBytes(500)), allocationTolerance},
+	{"buffers allocated for a batch of 256 KiB", virtual(allocatedBatches), 0},
 	{"fsyncs for a record", virtual(recordSyncs), 0},
 	{"fsyncs for a request to 50 partitions", virtual(requestSyncs), 0},
 	{"fsyncs for a transaction", virtual(transactionSyncs), 0},

@@ -1,11 +1,14 @@
 package costs
 
 import (
+	"math"
 	"runtime"
 	"runtime/debug"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 const smallValue = 100
@@ -35,23 +38,36 @@ func readerMessages(t *testing.T) float64 {
 	return (withReaders - increase(&n.messages, produce)) / float64(len(readers))
 }
 
+// allocatedBy returns the bytes that the process allocates for an operation.
+func allocatedBy(operation func()) float64 {
+	const rounds = 20
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // A collection would empty the pools.
+	return median(func() int64 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for range rounds {
+			operation()
+		}
+		runtime.ReadMemStats(&after)
+		return int64(after.TotalAlloc-before.TotalAlloc) / rounds
+	})
+}
+
 func allocatedBytes(partitions int32) measurement {
 	return func(t *testing.T) float64 {
-		const rounds = 20
 		n := startNode(t, partitions, onDisk(t))
 		time.Sleep(time.Second)
 		produce, consumer := n.producer(smallValue), n.reader(partitions)
-		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // A collection would empty the pools.
-		return median(func() int64 {
-			var before, after runtime.MemStats
-			runtime.ReadMemStats(&before)
-			for range rounds {
-				deliver(produce, consumer)
-			}
-			runtime.ReadMemStats(&after)
-			return int64(after.TotalAlloc-before.TotalAlloc) / rounds
-		})
+		return allocatedBy(func() { deliver(produce, consumer) })
 	}
+}
+
+// allocatedBatches counts the buffers of the size of a large batch, without those in which the client builds it.
+func allocatedBatches(t *testing.T) float64 {
+	const size = 256 << 10
+	n, record := startNode(t, 1, onDisk(t)), batch.Record{Value: make([]byte, size)}
+	byClient := allocatedBy(func() { batch.Build(batch.Options{}, record) })
+	return math.Round((allocatedBy(n.producer(size)) - byClient) / size)
 }
 
 func produceSpawns(t *testing.T) float64 {
