@@ -83,8 +83,7 @@ func (b *bench) buildPrograms(ctx context.Context) (err error) {
 			return err
 		}
 		if b.from == "" {
-			commit, _ := exec.Command("git", "describe", "--always", "--dirty").Output() // empty outside a checkout
-			b.revision = string(bytes.TrimSpace(commit))
+			b.revision = productRevision()
 		}
 	}
 	if b.programs.load, err = b.program(ctx, ".", "./tests/bench/load", "load"); err != nil {
@@ -169,6 +168,20 @@ func onDisk(dir string) error {
 		return fmt.Errorf("%s lies in memory; choose a folder on a disk with -dir, or say -memory", dir)
 	}
 	return nil
+}
+
+// productRevision names the last commit that has changed more than tests and documents, so that a run can be
+// resumed after its results are saved. It is empty outside a checkout.
+func productRevision() string {
+	git := func(args ...string) string {
+		output, _ := exec.Command("git", append(args, "--", ".", ":!tests", ":!*.md", ":!*_test.go")...).Output()
+		return string(bytes.TrimSpace(output))
+	}
+	commit := git("log", "-1", "--format=%h")
+	if git("status", "--porcelain") != "" {
+		return commit + "-dirty"
+	}
+	return commit
 }
 
 // findVersions returns the versions of the measured software.
