@@ -48,7 +48,8 @@ func TestAnEntryIsReleasedWhenItLeavesTheTail(t *testing.T) {
 		if isReleased() {
 			t.Errorf("%s: a young entry was released", name)
 		}
-		if c.rest(); isReleased() != one.want {
+		c.rest()
+		if c.replica(1).run(); isReleased() != one.want {
 			t.Errorf("%s: got released: %t", name, !one.want)
 		}
 	}
