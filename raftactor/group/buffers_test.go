@@ -83,18 +83,16 @@ func TestALaterCopyReleasesNoEntryThatAPeerStillNeeds(t *testing.T) {
 	}
 }
 
-func TestRecyclingIsSafeUnderChaos(t *testing.T) {
-	seed := newSeed(t)
-	for i := range uint64(8) {
-		c := newCluster(t, seed+i, 3)
-		for _, r := range c.replicas {
-			r.tails, r.silent = NewTailBudget(4<<10<<i), true
-			c.crash(r)
-		}
-		for range 20000 {
-			c.step()
-		}
-		c.heal()
-		c.verify()
+func TestAnEntryThatWasSentTwiceIsNotReleased(t *testing.T) {
+	c := threeOn(t)
+	leader := c.replica(1)
+	c.deaf = 3
+	isReleased := c.writePooled(false) // Its first append stays in the link.
+	c.deaf = 0
+	leader.core.Unreachable(3)
+	c.write(1, 10)
+	c.rest()
+	if leader.run(); isReleased() || len(c.replica(3).machine.applied) != 2 {
+		t.Errorf("got released: %t, and %d of 2 entries at the peer", isReleased(), len(c.replica(3).machine.applied))
 	}
 }

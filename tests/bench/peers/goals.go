@@ -200,7 +200,7 @@ func evaluateGoals(goals []goal, rows []row) []goalResult {
 			})
 		}
 	}
-	return append(floodMeans(rows), all...)
+	return all
 }
 
 func find(rows []row, scenario, figure string) *row {

@@ -130,11 +130,14 @@ func TestTheMeanOfTheFloodsNeedsAllOfThem(t *testing.T) {
 		if got := floodMeans(rows); len(got) > 0 {
 			t.Fatalf("got %+v from %d floods", got, i)
 		}
-		rate := []float64{1, 9}[i%2]
-		rows = append(rows, row{Scenario: "rf3-flood-" + f.name, Figure: "rate",
-			Ratios: map[string]ratio{kafkaName: {spread: spread{rate, rate, rate}}}})
+		own := []float64{1, 9}[i%2]
+		for _, m := range floodMetrics {
+			rows = append(rows, row{Scenario: "rf3-flood-" + f.name, Figure: m.figure,
+				Runs: map[string][]float64{chronikName: {own, 2 * own}, kafkaName: {1, 1}}})
+		}
 	}
-	if got := floodMeans(rows); len(got) != 1 || math.Abs(got[0].Now.Median-3) > 1e-9 || !got[0].Reached {
-		t.Errorf("got %+v, want a mean of 3", got)
+	got := evaluateGoals(meanGoals, floodMeans(rows))
+	if len(got) != 1 || math.Abs(got[0].Now.Low-3) > 1e-9 || math.Abs(got[0].Now.High-6) > 1e-9 || !got[0].Reached {
+		t.Errorf("got %+v, want means of 3 and 6", got)
 	}
 }

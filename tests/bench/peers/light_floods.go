@@ -17,6 +17,11 @@ const (
 	batchCalls   = "reads and writes for a batch"
 )
 
+var (
+	batchCosts   = []metric{{figure: batchCPU, unit: "µs"}, {figure: batchWakeUps}, {figure: batchCalls}}
+	floodMetrics = append([]metric{{figure: "rate", unit: "batches/s", higherIsBetter: true}}, batchCosts...)
+)
+
 // lightFlood is a flood by the light client, so that the brokers are the limit even on two cores.
 type lightFlood struct {
 	name string
@@ -39,19 +44,18 @@ var lightFloods = []lightFlood{
 // lightScenarios are the floods and a paced load on a testbed, without and with TLS. Their names begin with
 // prefix, or with "tls-" and prefix.
 func lightScenarios(prefix string, on testbed) (all []scenario) {
-	costs := []metric{{figure: batchCPU, unit: "µs"}, {figure: batchWakeUps}, {figure: batchCalls}}
 	for _, f := range lightFloods {
 		all = append(all, scenario{
 			name: prefix + "flood-" + f.name, on: on, run: f.run,
 			about: fmt.Sprintf("%d light producers with %d requests of %d x %d B in flight, compression %s, "+
 				"%d partitions, %d x read", f.producers, f.inFlight, f.perRequest, f.batch, f.compression,
 				f.partitions, f.readers),
-			metrics: append([]metric{{figure: "rate", unit: "batches/s", higherIsBetter: true}}, costs...),
+			metrics: floodMetrics,
 		})
 	}
 	all = append(all, scenario{
 		name: prefix + "paced", about: "500 batches of Java's size a second", on: on, run: paceBatches,
-		metrics: append([]metric{{figure: "p50", unit: "ms"}}, costs...),
+		metrics: append([]metric{{figure: "p50", unit: "ms"}}, batchCosts...),
 	})
 	for _, plain := range all {
 		plain.name, plain.about, plain.run = "tls-"+plain.name, plain.about+", over TLS", overTLS(plain.run)
@@ -129,30 +133,48 @@ func floodGoals() (all []goal) {
 	return all
 }
 
-// floodMeans returns the goals for the geometric mean of the floods, where all of them were measured. Its
-// range combines the worst rounds, and the best ones.
-func floodMeans(rows []row) (all []goalResult) {
-	for _, g := range []goal{
-		{what: "three nodes, mean of the floods: rate / Kafka's", scenario: "rf3-flood-", bound: 2},
-		{what: "one node, mean of the floods: rate / Kafka's", scenario: "flood-", bound: 1.05},
-	} {
-		mean, root := spread{1, 1, 1}, 1/float64(len(lightFloods))
-		for _, f := range lightFloods {
-			var one spread
-			if r := find(rows, g.scenario+f.name, "rate"); r != nil {
-				one = r.Ratios[kafkaName].spread
-			}
-			mean = spread{
-				mean.Median * math.Pow(one.Median, root), mean.Low * math.Pow(one.Low, root),
-				mean.High * math.Pow(one.High, root),
+// meanGoals bound rows of floodMeans.
+var meanGoals = []goal{
+	{"three nodes, mean of the floods: rate / Kafka's", "rf3-flood-mean", "rate", kafkaName, "", 2},
+	{"one node, mean of the floods: rate / Kafka's", "flood-mean", "rate", kafkaName, "", 1.05},
+}
+
+// lightPrefixes begin the names of the light scenarios.
+var lightPrefixes = []string{"", "rf3-", "tls-", "tls-rf3-"}
+
+// floodMeans returns rows with the geometric mean of the floods in each round that all of them have.
+func floodMeans(rows []row) (means []row) {
+	for _, prefix := range lightPrefixes {
+		runs := map[string][]figures{}
+		for _, system := range []string{chronikName, kafkaName, beforeName} {
+			for round := 0; ; round++ {
+				mean, isWhole := meanOfRound(rows, prefix, system, round)
+				if !isWhole {
+					break
+				}
+				runs[system] = append(runs[system], mean)
 			}
 		}
-		if mean.Median > 0 {
-			all = append(all, goalResult{
-				What: g.what, Scenario: g.scenario + "*", Figure: "rate", System: kafkaName, Now: mean,
-				Goal: g.bound, HigherIsBetter: true, Reached: mean.Median >= g.bound,
-			})
+		if len(runs) > 0 {
+			mean := scenario{name: prefix + "flood-mean", about: "geometric mean of the floods", metrics: floodMetrics}
+			means = append(means, rowsOf(&mean, runs)...)
 		}
 	}
-	return all
+	return means
+}
+
+func meanOfRound(rows []row, prefix, system string, round int) (mean figures, isWhole bool) {
+	mean = figures{}
+	for _, m := range floodMetrics {
+		product := 1.0
+		for _, f := range lightFloods {
+			r := find(rows, prefix+"flood-"+f.name, m.figure)
+			if r == nil || len(r.Runs[system]) <= round {
+				return nil, false
+			}
+			product *= r.Runs[system][round]
+		}
+		mean[m.figure] = math.Pow(product, 1/float64(len(lightFloods)))
+	}
+	return mean, true
 }

@@ -196,9 +196,11 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 // result returns what was measured so far.
 func (b *bench) result(interrupted bool) (*result, error) {
 	machine, err := describeMachine()
+	rows := slices.Concat(b.rows, floodMeans(b.rows))
 	return &result{
 		Command: b.command(), Date: time.Now().UTC().Format(time.DateOnly), Machine: machine, Versions: b.versions,
-		Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows, Goals: evaluateGoals(goals, b.rows),
+		Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: rows,
+		Goals:  evaluateGoals(slices.Concat(meanGoals, goals), rows),
 		Actors: b.kinds, WarmUps: b.warmUps, ScenarioSeconds: b.seconds, Failures: b.failures,
 		Interrupted: interrupted,
 	}, err
@@ -238,7 +240,7 @@ func (b *bench) saveProgress() {
 // there is a regression.
 func (b *bench) report(interrupted bool) error {
 	r, err := b.result(interrupted)
-	printTable(os.Stdout, b.rows, b.systems)
+	printTable(os.Stdout, r.Rows, b.systems)
 	printFailures(os.Stdout, b.failures)
 	printWorseThanBefore(os.Stdout, b.rows)
 	printActorUsage(os.Stdout, b.kinds)

@@ -25,7 +25,7 @@ var published = withLightLoads(map[string][]string{
 
 // withLightLoads adds the floods and the paced load, on one node and on three, also over TLS.
 func withLightLoads(set map[string][]string) map[string][]string {
-	for _, prefix := range []string{"", "rf3-", "tls-", "tls-rf3-"} {
+	for _, prefix := range lightPrefixes {
 		set[prefix+"paced"] = []string{kafkaName}
 		for _, f := range lightFloods {
 			set[prefix+"flood-"+f.name] = []string{kafkaName}
