@@ -29,7 +29,7 @@ func classOf(n int) (class, size int) {
 	return (shift+stepBits-smallestBits-1)<<stepBits + steps, steps << shift
 }
 
-// Take returns n bytes with undefined content, for a read that either fills or discards them. n is at least 1.
+// Take returns n bytes with undefined content, which the caller fills or discards. n is at least 1.
 func Take(n int) []byte {
 	if n > largest {
 		return Allocate(n)

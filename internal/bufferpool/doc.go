@@ -1,4 +1,4 @@
-// Package bufferpool recycles the memory of record batches, so that a flood neither allocates nor collects it.
+// Package bufferpool recycles the memory of record batches, so that a flood makes little garbage.
 //
 // A produce request is read into one Buffer. The WAL writes from it, the links send from it, and consumers
 // are served from it. Each of these holds a reference, and the last Release returns the memory to the pool:

@@ -114,7 +114,7 @@ func (p *Pieces) takeFresh(group wal.GroupID, batches []Batch, list []piece) boo
 	return true
 }
 
-// fill sets the data and the buffers of the pieces, and returns their cost. That is 0 if a batch is not fresh.
+// fill sets the data and the buffers of the pieces, and returns their cost, or 0 if a batch is not fresh.
 func (f *freshBatches) fill(batches []Batch, list []piece) (cost int64) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

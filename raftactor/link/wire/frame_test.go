@@ -154,7 +154,8 @@ func TestBodiesAreNotCopied(t *testing.T) {
 	}
 	entries := received.Items[0].Message.Entries
 	first := entries[0].Data
-	if cap(first) != len(first) || &first[0] == &item.Message.Entries[0].Data[0] {
+	clear(first[:cap(first)])
+	if &first[0] == &item.Message.Entries[0].Data[0] || !proto.Equal(entries[2], item.Message.Entries[2]) {
 		t.Fatal("got the sender's memory, or room to write into the next entry")
 	}
 }

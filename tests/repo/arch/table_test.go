@@ -17,7 +17,7 @@ var layers = []string{
 	"actors/partition", "actors/metadata", "actors/config",
 	"raftactor", "storage",
 	"actors/kit", "actors/memnet",
-	"internal", "protocol", "internal/liveness",
+	"internal", "protocol", "internal/bufferpool", "internal/liveness",
 }
 
 // maxFolders limits the folders directly inside a folder, so that its listing shows the design.
