@@ -177,7 +177,7 @@ BEFORE  = before=$$(tests/compat/upgrade/build.sh) || exit
 LENGTHS := -rounds 3 -long-rounds 1 -fixed-rate-for 4s -sustained 12s -stored-mib 1024
 
 bench-publish: ## measure for the manual and the README, and rewrite their tables; needs root and an hour; continues an interrupted run
-	go run ./tests/bench/peers -scenarios published -rounds 3 -fixed-rate-for 4s -resume \
+	go run ./tests/bench/peers -scenarios published -rounds 3 -fixed-rate-for 4s -max-warm 2m -resume \
 	  -json tests/bench/published.json; status=$$?; go test -count=1 ./tests/bench/tables -update && exit $$status
 
 bench-goals: ## measure each scenario with a goal beside Kafka and the last release, and print the goals; needs root
