@@ -157,7 +157,7 @@ func (b *bench) defineLengths(flags *flag.FlagSet) {
 	flags.IntVar(&b.sizes.retainedMiB, "retained-mib", b.sizes.retainedMiB, "MiB retained in the steady state")
 	flags.IntVar(&b.readMiB, "mib", 1024, "MiB that consumers read")
 	flags.DurationVar(&b.warm, "warm", 3*time.Second, "length of the first flood of each system; 0: no warm-up")
-	flags.DurationVar(&b.maxWarm, "max-warm", 5*time.Minute, "longest warm-up of Kafka for one scenario")
+	flags.DurationVar(&b.maxWarm, "max-warm", 5*time.Minute, "longest warm-up for a scenario, per Kafka node")
 }
 
 // measure runs the chosen scenarios with their files in folder, and reports the results.

@@ -74,7 +74,8 @@ func compilerUsage(s *system) (all, compilers time.Duration, err error) {
 // repeatUntilWarm repeats a run, which returns the compilers' share of its CPU time, and records that.
 func (b *bench) repeatUntilWarm(s *system, load string, run func() (share float64, err error)) error {
 	record, begun := warmUpRecord{System: s.name, Nodes: len(s.nodes), Load: load}, time.Now()
-	for len(record.Shares) == 0 || !record.Settled && time.Since(begun) < b.maxWarm {
+	limit := b.maxWarm * time.Duration(max(len(s.nodes), 1)) // The nodes share the CPUs, and each compiles.
+	for len(record.Shares) == 0 || !record.Settled && time.Since(begun) < limit {
 		share, err := run()
 		if err != nil {
 			return fmt.Errorf("warm-up: %w", err)
