@@ -126,7 +126,7 @@ func (r *results) renderAlone(rows []row) string {
 	return r.withLegend(b.String())
 }
 
-// render returns a table as Markdown. Only the page on performance shows ratios.
+// render returns a table as Markdown.
 func (r *results) render(t table) string {
 	lines := [][]string{{"measure", "Chronik", t.title, "ratio"}, slices.Repeat([]string{"---"}, 4)}
 	for _, row := range t.rows {
@@ -134,13 +134,9 @@ func (r *results) render(t table) string {
 			lines = append(lines, []string{row.label, r.median(m, "chronik"), r.median(m, t.system), m.ratio(t.system)})
 		}
 	}
-	columns := 4
-	if t.file != performance {
-		columns = 3
-	}
 	var b strings.Builder
 	for _, cells := range lines {
-		fmt.Fprintf(&b, "| %s |\n", strings.Join(cells[:columns], " | "))
+		fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | "))
 	}
 	return r.withLegend(b.String())
 }

@@ -25,11 +25,11 @@ type table struct {
 
 type row struct{ label, scenario, figure string }
 
+const batchCPU = "broker CPU for a batch"
+
 var (
 	produce    = row{"produce, 6 partitions", "produce-1k", "throughput"}
 	java       = row{"produce, Java's defaults", "java", "throughput"}
-	javaCPU    = row{"broker CPU, Java's defaults", "java", "broker CPU"}
-	produce100 = row{"produce, 100 partitions", "produce-p100", "throughput"}
 	produceCPU = row{"broker CPU, produce, 6 partitions", "produce-1k", "broker CPU"}
 	consumeCPU = row{"broker CPU, consume", "consume", "broker CPU"}
 	serial     = row{"one record in flight, p50", "serial", "p50"}
@@ -39,39 +39,44 @@ var (
 	idleMemory = row{"resident memory, idle", "idle-1", "RSS"}
 )
 
+// lightRows has the floods and the paced load of the scenarios with a prefix.
+func lightRows(prefix string) (rows []row) {
+	for _, flood := range []string{"java", "tiny", "large", "zstd", "keyed", "fan-out"} {
+		rows = append(rows, row{"`" + flood + "`", prefix + "flood-" + flood, "rate"})
+	}
+	return append(rows,
+		row{"**mean**", prefix + "flood-mean", "rate"},
+		row{"mean, broker CPU", prefix + "flood-mean", batchCPU},
+		row{"mean over TLS", "tls-" + prefix + "flood-mean", "rate"},
+		row{"`paced`, p50", prefix + "paced", "p50"},
+		row{"`paced`, broker CPU", prefix + "paced", batchCPU},
+		row{"`paced`, wake-ups", prefix + "paced", "wake-ups for a batch"})
+}
+
 // besideKafka is spread over three tables by the results, so the page cannot leave out where Kafka is ahead.
 var besideKafka = []row{
 	java,
 	{"produce, Java with zstd", "java-zstd", "throughput"},
-	produce, produce100,
-	{"produce, 1,000 partitions", "produce-p1000", "throughput"},
+	produce,
 	{"consume from the page cache", "consume", "throughput"},
 	{"consume from the disk", "consume-cold", "throughput"},
 	{"consume from the disk during a flood", "consume-behind", "throughput"},
 	{"produce meanwhile", "consume-behind", "throughput of the producer"},
-	{"sustained, 6 partitions", "sustained-p6", "throughput"},
 	{"sustained, 100 partitions", "sustained-p100", "throughput"},
 	{"sustained, 1,000 partitions", "sustained-p1000", "throughput"},
-	{"sustained, compacted topic", "sustained-compacted", "throughput"},
 	serial,
 	{"1,000 records/s, p50", "latency-1000", "p50"},
 	{"1,000 records/s, p99", "latency-1000", "p99"},
-	{"1,000 batches/s, p50", "light", "p50"},
-	{"1,000 batches/s, p99", "light", "p99"},
-	{"keyed requests, p50", "keyed", "p50"},
-	start, failover, hungDisk, javaCPU,
+	start, failover, hungDisk,
+	{"broker CPU, Java's defaults", "java", "broker CPU"},
 	{"broker CPU, Java with lz4", "java-lz4", "broker CPU"},
 	{"broker CPU, Java with zstd", "java-zstd", "broker CPU"},
-	{"broker CPU, keyed request", "keyed", "broker CPU for a request"},
 	produceCPU,
-	{"broker CPU, sustained, 6 partitions", "sustained-p6", "broker CPU"},
 	{"broker CPU, sustained, 100 partitions", "sustained-p100", "broker CPU"},
 	{"broker CPU, sustained, 1,000 partitions", "sustained-p1000", "broker CPU"},
-	{"broker CPU, sustained, compacted topic", "sustained-compacted", "broker CPU"},
 	consumeCPU, idleMemory,
 	{"disk bytes per byte, Java's defaults", "java", diskBytes},
 	{"disk bytes per byte, sustained, 1,000 partitions", "sustained-p1000", diskBytes},
-	{"peak disk use per live byte, sustained, 100 partitions", "sustained-p100", "peak disk use per live byte"},
 }
 
 // scaling has the figures of Chronik alone.
@@ -82,10 +87,19 @@ var scaling = []row{
 	{"produce, four such disks", "four-disks", "four disks"},
 }
 
-var headline = []row{start, failover, idleMemory, java, javaCPU, produce, produce100, serial}
+var headline = []row{
+	{"three nodes, mean of six floods", "rf3-flood-mean", "rate"},
+	{"the same, broker CPU for a batch", "rf3-flood-mean", batchCPU},
+	{"one node, mean of six floods", "flood-mean", "rate"},
+	failover, start, idleMemory,
+	{"one node, Java's producer with zstd", "java-zstd", "throughput"},
+	serial,
+}
 
 var tables = []table{
 	{"README.md", "summary", "kafka", "Apache Kafka", headline, unranked},
+	{performance, "three-nodes", "kafka", "Kafka", lightRows("rf3-"), unranked},
+	{performance, "one-node", "kafka", "Kafka", lightRows(""), unranked},
 	{performance, "kafka-ahead", "kafka", "Kafka", besideKafka, ahead},
 	{performance, "kafka-level", "kafka", "Kafka", besideKafka, level},
 	{performance, "kafka-behind", "kafka", "Kafka", besideKafka, behind},
@@ -94,19 +108,34 @@ var tables = []table{
 	{performance, "nats", "nats", "NATS", []row{produce, serial, start, idleMemory}, unranked},
 }
 
-func TestTablesMatchTheJSON(t *testing.T) {
+func readResults(t *testing.T) (r results) {
 	text, err := os.ReadFile("../published.json")
 	if err != nil {
 		t.Fatalf("%v; make bench-publish writes it", err)
 	}
-	var r results
 	if err := json.Unmarshal(text, &r); err != nil {
 		t.Fatal(err)
 	}
+	return r
+}
+
+func TestTablesMatchTheJSON(t *testing.T) {
+	r := readResults(t)
 	page.Compare(t, root+performance, "bench-run", r.describe())
 	page.Compare(t, root+performance, "bench-scaling", r.renderAlone(scaling))
 	for _, table := range tables {
 		page.Compare(t, root+table.file, "bench-"+table.name, r.render(table))
+	}
+}
+
+func TestEachRatioHasThreeRounds(t *testing.T) {
+	r := readResults(t)
+	for _, table := range tables {
+		for _, row := range table.rows {
+			if m := r.find(row); min(len(m.Runs["chronik"]), len(m.Runs[table.system])) < 3 {
+				t.Errorf("%s beside %s: got the runs %v", row.scenario, table.system, m.Runs)
+			}
+		}
 	}
 }
 
