@@ -1,5 +1,6 @@
-// Package tables generates the benchmark tables of README.md and docs/internals/performance.md from
-// tests/bench/published.json. It has only tests, which fail if a table differs from the JSON.
+// Package tables generates the benchmark tables of README.md, docs/internals/performance.md and
+// tests/bench/README.md from tests/bench/published.json. It has only tests, which fail if a table differs
+// from the JSON.
 //
 //	make bench-publish                      measure, then rewrite the JSON and the tables
 //	go test ./tests/bench/tables -update    rewrite the tables from the JSON

@@ -12,6 +12,7 @@ import (
 const (
 	root        = "../../../"
 	performance = "docs/internals/performance.md"
+	benchmarks  = "tests/bench/README.md"
 	diskBytes   = "disk bytes written per byte"
 )
 
@@ -49,8 +50,7 @@ func lightRows(prefix string) (rows []row) {
 		row{"mean, broker CPU", prefix + "flood-mean", batchCPU},
 		row{"mean over TLS", "tls-" + prefix + "flood-mean", "rate"},
 		row{"`paced`, p50", prefix + "paced", "p50"},
-		row{"`paced`, broker CPU", prefix + "paced", batchCPU},
-		row{"`paced`, wake-ups", prefix + "paced", "wake-ups for a batch"})
+		row{"`paced`, broker CPU", prefix + "paced", batchCPU})
 }
 
 // besideKafka is spread over three tables by the results, so the page cannot leave out where Kafka is ahead.
@@ -61,22 +61,18 @@ var besideKafka = []row{
 	{"consume from the page cache", "consume", "throughput"},
 	{"consume from the disk", "consume-cold", "throughput"},
 	{"consume from the disk during a flood", "consume-behind", "throughput"},
-	{"produce meanwhile", "consume-behind", "throughput of the producer"},
 	{"sustained, 100 partitions", "sustained-p100", "throughput"},
 	{"sustained, 1,000 partitions", "sustained-p1000", "throughput"},
 	serial,
 	{"1,000 records/s, p50", "latency-1000", "p50"},
-	{"1,000 records/s, p99", "latency-1000", "p99"},
 	start, failover, hungDisk,
 	{"broker CPU, Java's defaults", "java", "broker CPU"},
 	{"broker CPU, Java with lz4", "java-lz4", "broker CPU"},
 	{"broker CPU, Java with zstd", "java-zstd", "broker CPU"},
-	produceCPU,
 	{"broker CPU, sustained, 100 partitions", "sustained-p100", "broker CPU"},
 	{"broker CPU, sustained, 1,000 partitions", "sustained-p1000", "broker CPU"},
 	consumeCPU, idleMemory,
 	{"disk bytes per byte, Java's defaults", "java", diskBytes},
-	{"disk bytes per byte, sustained, 1,000 partitions", "sustained-p1000", diskBytes},
 }
 
 // scaling has the figures of Chronik alone.
@@ -104,7 +100,7 @@ var tables = []table{
 	{performance, "kafka-level", "kafka", "Kafka", besideKafka, level},
 	{performance, "kafka-behind", "kafka", "Kafka", besideKafka, behind},
 	{performance, "flush", "kafka-flush", "Kafka with fsync", []row{produce, serial}, unranked},
-	{performance, "floor", "floor", "floor", []row{produce, produceCPU, consumeCPU, serial}, unranked},
+	{benchmarks, "floor", "floor", "floor", []row{produce, produceCPU, consumeCPU, serial}, unranked},
 	{performance, "nats", "nats", "NATS", []row{produce, serial, start, idleMemory}, unranked},
 }
 
@@ -122,7 +118,7 @@ func readResults(t *testing.T) (r results) {
 func TestTablesMatchTheJSON(t *testing.T) {
 	r := readResults(t)
 	page.Compare(t, root+performance, "bench-run", r.describe())
-	page.Compare(t, root+performance, "bench-scaling", r.renderAlone(scaling))
+	page.Compare(t, root+benchmarks, "bench-scaling", r.renderAlone(scaling))
 	for _, table := range tables {
 		page.Compare(t, root+table.file, "bench-"+table.name, r.render(table))
 	}
