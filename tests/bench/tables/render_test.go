@@ -111,7 +111,7 @@ func (r *results) describeWarmUp() string {
 	}
 	text := fmt.Sprintf("- Kafka repeated each load until its JIT compilers rested, for %.0f s in all.", seconds)
 	if len(unsettled) > 0 {
-		text += " They still worked in " + strings.Join(unsettled, ", ") + "."
+		text += " It was not fully warm in " + strings.Join(unsettled, ", ") + "."
 	}
 	return text + "\n"
 }

@@ -162,7 +162,7 @@ func TestMissingRoundsAreMarked(t *testing.T) {
 func TestDescriptionHasTheWarmUp(t *testing.T) {
 	r := results{WarmUps: []warmUp{{"kafka", "a", 10, true}, {"kafka", "b", 20, false}, {"kafka", "c", 5, false}}}
 	want := "- Kafka repeated each load until its JIT compilers rested, for 35 s in all. " +
-		"They still worked in `b`, `c`.\n"
+		"It was not fully warm in `b`, `c`.\n"
 	if got := r.describe(); !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%swant at its end\n%s", got, want)
 	}
