@@ -359,13 +359,17 @@ func TestDeadLettersAreBoundedAndOutlastTheirWriter(t *testing.T) {
 			t.Errorf("a writer that does not respond got %d ranges, want 32", ranges.Load())
 		}
 
+		// A writer that fails during a write may repeat it, so the writer fails only once it is idle.
 		faults.Clear()
+		dead := p.deadLetters()
+		dead.expectNumbers(t, 0, 200)
+		time.Sleep(time.Second)
 		_, err = faults.Add(kit.Fault{Path: "**/letters", Message: "deadletter.Send"})
 		must(t, err)
 		_, err = p.admin().CreatePartitions(t.Context(), 1, "jobs")
 		must(t, err)
 		record := &kgo.Record{Topic: "jobs", Partition: 1, Value: []byte("200")}
 		must(t, p.client(kgo.RecordPartitioner(kgo.ManualPartitioner())).ProduceSync(t.Context(), record).FirstErr())
-		p.deadLetters().expectNumbers(t, 0, 201)
+		dead.expectNumbers(t, 0, 201)
 	})
 }
