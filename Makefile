@@ -176,7 +176,7 @@ bench: ## measure the broker alone and beside a minimal program (the floor); nee
 BEFORE  = before=$$(tests/compat/upgrade/build.sh) || exit
 LENGTHS := -rounds 3 -long-rounds 1 -fixed-rate-for 4s -sustained 12s -stored-mib 1024
 
-bench-publish: ## measure for the manual and the README, and rewrite their tables; needs root and an hour; continues an interrupted run
+bench-publish: ## measure for the manual and the README, and rewrite their tables; needs root and two hours; continues an interrupted run
 	go run ./tests/bench/peers -scenarios published -rounds 3 -fixed-rate-for 4s -max-warm 2m -resume \
 	  -json tests/bench/published.json; status=$$?; go test -count=1 ./tests/bench/tables -update && exit $$status
 
