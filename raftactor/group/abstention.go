@@ -147,6 +147,14 @@ func (a *abstention) resume(state wal.State) {
 	}
 }
 
+// skipTermsAfter makes a replica that abstains leave out the terms after the first one of its group. The
+// salvage has counted from the last term in the WAL, which is 0 if all of the group's records are lost.
+func (c *Core) skipTermsAfter(first uint64) {
+	if c.abstention.active && c.raft.term < first+forgottenTerms {
+		c.enterTerm(first + forgottenTerms)
+	}
+}
+
 // store marks an update while the abstention lasts.
 func (a *abstention) store(u *wal.Update) {
 	if !a.active {

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/chronik-go/chronik/storage/wal"
@@ -70,5 +71,30 @@ func TestSalvagedReplicasElectTheNewestLogIfAllVotersShowTheirs(t *testing.T) {
 		}
 		c.heal()
 		c.verify()
+	}
+}
+
+func TestAReplicaWithoutMembershipDeposesALeaderThatCountsOnItsEntries(t *testing.T) {
+	const firstTerm = 1 << 20
+	for _, knownTerm := range []uint64{0, firstTerm} {
+		c := newCluster(t, 1, 3)
+		c.heal()
+		for _, r := range c.replicas {
+			r.core.RaiseTerm(firstTerm)
+		}
+		c.heal()
+		c.proposeEverywhere()
+		r := c.replicas[slices.IndexFunc(c.replicas, func(r *replica) bool { return !r.core.raft.leading })]
+		before := r.core.raft.term
+		r.disk.state, _ = Salvaged(wal.InspectedGroup{Group: r.core.group, Uncertain: true})
+		c.losePower(r)
+		if r.core.skipTermsAfter(knownTerm); r.core.raft.term != knownTerm+forgottenTerms {
+			t.Fatalf("the replica starts in term %d of a group that began in %d", r.core.raft.term, knownTerm)
+		}
+		c.heal()
+		c.verify()
+		if r.core.abstention.active || r.core.raft.term <= before {
+			t.Fatalf("the replica still abstains, or term %d goes on\n%s", before, c.describe())
+		}
 	}
 }

@@ -340,6 +340,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	if err != nil {
 		panic(err)
 	}
+	core.skipTermsAfter(a.config.Term)
 	a.core, a.progress = core, new(atomic.Uint64)
 	core.Advance(a.config.Clock.now.Load())
 	c.OnReplace(core.log.tail.Account().Close)

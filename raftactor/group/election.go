@@ -379,9 +379,10 @@ func (c *Core) RaiseTerm(to uint64) {
 }
 
 // enterTerm makes this replica a follower without a leader in a higher term. Raft takes one from any message
-// (Raft §5.1), so the replica sends one to itself.
+// (Raft §5.1), so the replica sends one to itself. That must not be a response: raft drops those unless the
+// sender is a member, and a salvaged replica may have lost the membership.
 func (c *Core) enterTerm(to uint64) {
 	c.quiescence.wake()
-	c.raft.step(newMessage(raftpb.MsgHeartbeatResp, c.replica, c.replica, to))
+	c.raft.step(newMessage(raftpb.MsgForgetLeader, c.replica, c.replica, to))
 	c.drainReady()
 }

@@ -45,7 +45,7 @@ import (
 //	MsgHeartbeat       the leader       take the index of a Commit                       followCommit
 //	MsgHeartbeat       the leader       follow the sender of a MsgSnap                   stepSnapshot
 //	MsgHeartbeat       a voter          take the commit index of a vote response         learnCommitted
-//	MsgHeartbeatResp   itself           enter a higher term                              enterTerm
+//	MsgForgetLeader    itself           enter a higher term                              enterTerm
 //	MsgApp             itself           append offered entries, or those of a skip       extend
 //	MsgSnap            the leader       restore the state that was fetched               Installed
 //	MsgProp            itself           append empty entries, which get their data later submit
