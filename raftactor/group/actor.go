@@ -23,8 +23,8 @@ type Config struct {
 	Name       string
 	Voters     []uint64 // initial voters; used only if the WAL has no state for the group
 	// Former are the groups that this one replaces after a quorum loss, newest first; see
-	// recovery_adopt_log.go. Their replicas on this node must have been stopped. Term is higher than all of
-	// their terms, and 0 for a group that replaces none.
+	// recovery_adopt_log.go. Their replicas on this node must have been stopped. Term is the group's first
+	// term, which is higher than all of theirs. It may be 0 if there are none.
 	Former    []wal.GroupID
 	Term      uint64
 	Open      applier.Open
@@ -340,10 +340,10 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	if err != nil {
 		panic(err)
 	}
-	core.skipTermsAfter(a.config.Term)
 	a.core, a.progress = core, new(atomic.Uint64)
 	core.Advance(a.config.Clock.now.Load())
 	c.OnReplace(core.log.tail.Account().Close)
+	core.skipTermsAfter(a.config.Term)
 	c.Guard(func() {
 		a.config.Status.checkpoint.Store(state.Checkpoint.Index)
 		a.config.Status.progress.Store(a.progress)
