@@ -143,3 +143,8 @@ func (r *resources) sharesSpec() kit.Spec {
 		Metrics: sharepartition.NewMetrics(r.options.registry), Account: r.budgets.account, Log: r.options.Log,
 	})
 }
+
+func (r *resources) startQueue(replica *partition.Replica, group string) {
+	key := sharepartition.Key{Group: group, Topic: replica.TopicID, Partition: replica.Partition}
+	r.child(nameShares).Tell(sharepartition.Start{Key: key})
+}

@@ -84,7 +84,7 @@ func newResources(system *kit.System, options Options, fail func(error)) *resour
 	}
 	r.report = report.New(&options.Config, report.Sources{
 		Now: system.Now, Current: r.current, Table: r.table, Leaders: r.leaders,
-		Static: staticConfigs(options.Config), IsOffline: r.lost.Has,
+		Static: staticConfigs(options.Config), IsOffline: r.lost.Has, StartQueue: r.startQueue,
 	})
 	return r
 }

@@ -27,6 +27,7 @@ type Config struct {
 	RestorePending       bool        // a restore is still loading records from a backup
 	Copy                 *image.Copy // nil unless an import or a mirror is concerned with the topic
 	SchemaValidation     kafkaconfig.SchemaValidation
+	Queue                *kafkaconfig.Queue // nil unless the topic is a work queue
 }
 
 // ConfigOf resolves the effective configuration of a topic from its config layers.
@@ -47,6 +48,7 @@ func ConfigOf(layers kafkaconfig.Layers) *Config {
 		RestorePending:       effective.RestorePending,
 		Copy:                 effective.Copy,
 		SchemaValidation:     kafkaconfig.SchemaValidationOf(layers.Topic),
+		Queue:                kafkaconfig.QueueOf(layers.Topic),
 	}
 	if name := levelOf[c.Compression]; name != "" {
 		c.CompressionLevel, _ = strconv.Atoi(layers.TopicValue(name)) // checked when it was set

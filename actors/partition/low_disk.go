@@ -30,7 +30,7 @@ func (r *Replica) CheckFollowerRetention(now int64, isSuspended bool) {
 	if log.Compact {
 		log.RetentionBytes = -1 // a full replica does not compact, so it is larger than the leader's
 	}
-	if start, due := r.View().Expired(now, log); due {
+	if start, due := r.Expired(now, log); due {
 		r.expired.Store(&expiry{start, config})
 	}
 }

@@ -110,6 +110,16 @@ func (r *Replica) Sent(region partitionlog.Region, from protocol.Offset) {
 	r.usage.recordsOut.Add(records)
 }
 
+// SentJobs is Sent for records that were copied out of their batches.
+func (r *Replica) SentJobs(bytes, records int) {
+	r.usage.bytesOut.Add(int64(bytes))
+	r.usage.recordsOut.Add(int64(records))
+	if to := r.counters(); to != nil {
+		to.bytesOut.Add(int64(bytes))
+		to.recordsOut.Add(int64(records))
+	}
+}
+
 // SentToConsole is Sent for a fetch of the console, which counts in the topic's metrics but not as Usage.
 func (r *Replica) SentToConsole(region partitionlog.Region, from protocol.Offset) {
 	r.countSent(region, from)

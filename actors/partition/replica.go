@@ -3,6 +3,7 @@ package partition
 import (
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -40,27 +41,29 @@ type Replica struct {
 	skipsAfter func(term uint64) int // see SkipFormer
 	truncation truncationState
 
-	shard      *shard.Shard // see ShardOf
-	log        atomic.Pointer[partitionlog.Log]
-	leadership atomic.Pointer[Leadership]
-	members    atomic.Pointer[group.MembersChanged]
-	want       atomic.Pointer[group.Want]
-	config     atomic.Pointer[Config]
-	status     atomic.Pointer[group.Status]
-	unapplied  atomic.Int64 // see maxUnapplied
-	missed     atomic.Int64 // see maxMissedCheckpoints
-	stopped    atomic.Bool  // the host has confirmed that it has stopped it
-	holding    atomic.Bool  // see HoldCheckpoints
-	watched    atomic.Bool
-	readFor    atomic.Int32 // see readerAppends
-	offline    atomic.Bool
-	refused    atomic.Bool            // a snapshot found the disk full since the last retention check
-	expired    atomic.Pointer[expiry] // see CheckFollowerRetention
+	shard          *shard.Shard // see ShardOf
+	log            atomic.Pointer[partitionlog.Log]
+	leadership     atomic.Pointer[Leadership]
+	members        atomic.Pointer[group.MembersChanged]
+	want           atomic.Pointer[group.Want]
+	config         atomic.Pointer[Config]
+	status         atomic.Pointer[group.Status]
+	unapplied      atomic.Int64 // see maxUnapplied
+	missed         atomic.Int64 // see maxMissedCheckpoints
+	stopped        atomic.Bool  // the host has confirmed that it has stopped it
+	holding        atomic.Bool  // see HoldCheckpoints
+	watched        atomic.Bool
+	readFor        atomic.Int32 // see readerAppends
+	offline        atomic.Bool
+	refused        atomic.Bool            // a snapshot found the disk full since the last retention check
+	retentionWaits atomic.Bool            // see RetentionWaits
+	expired        atomic.Pointer[expiry] // see CheckFollowerRetention
 
 	changes      watchlist.Source // see ChangesOf
 	proposed     proposedEnds
 	transactions transactions
 	shares       atomic.Pointer[shareProgress] // nil without share groups
+	shareStatus  atomic.Pointer[sync.Map]      // from a group to its *ShareStatusCell; nil before the first
 	copyState    atomic.Pointer[CopyState]     // see CopyStateOf
 
 	traffic  atomic.Pointer[Traffic] // the node's counters; nil until the replica is in the table
@@ -185,7 +188,7 @@ func (r *Replica) Reconfigure(config *Config) {
 
 // publishLog is called by the machine once its log is open.
 func (r *Replica) publishLog(log *partitionlog.Log) {
-	log.HoldCompaction(func() protocol.Offset { return r.Hold().Stable })
+	log.HoldCompaction(func() protocol.Offset { return min(r.Hold().Stable, r.FirstUnfinishedJob()) })
 	r.log.Store(log)
 	r.changes.Changed()
 }

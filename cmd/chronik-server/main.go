@@ -41,6 +41,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/mirrors"
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/cmd/commands/profiles"
+	"github.com/chronik-go/chronik/cmd/commands/queues"
 	"github.com/chronik-go/chronik/cmd/commands/records"
 	"github.com/chronik-go/chronik/cmd/commands/schemas"
 	"github.com/chronik-go/chronik/cmd/commands/session"
@@ -73,6 +74,7 @@ type commandLine struct {
 	Chaos chaos.Command  `cmd:"" help:"Run your program against a throw-away cluster under faults, and check that it loses nothing."`
 	Topic topics.Command `cmd:"" help:"List, show, create, change and delete topics."`
 	Group groups.Command `cmd:"" help:"List, show, move and delete consumer groups."`
+	Queue queues.Command `cmd:"" help:"Create work queues, count their jobs, and replay dead letters."`
 
 	Transaction transactions.Command `cmd:"" help:"List, show and abort open transactions."`
 

@@ -47,6 +47,8 @@ const (
 	Capacity         Kind = "capacity"
 	Erasure          Kind = "erasure"
 	OpenTransaction  Kind = "open-transaction"
+	UnfinishedJobs   Kind = "unfinished-jobs"
+	RetentionWaits   Kind = "retention-waits"
 	Unclassified     Kind = "unclassified"
 )
 
@@ -181,6 +183,11 @@ var Problems = []Definition{
 	{Kind: OpenTransaction, Means: "`a transaction has been open`", Cost: degraded, Traits: AllowsRestart,
 		Advice: "chronik-server transaction list names it; see docs/use/transactions.md",
 		Manual: "`transaction list` names it; see [Transactions](../use/transactions.md)"},
+	{Kind: UnfinishedJobs, Means: "`cannot finish records`", Cost: degraded, Traits: AllowsRestart,
+		Advice: "see docs/reference/share-groups.md", Manual: "see [Share groups](share-groups.md#dead-letters)"},
+	{Kind: RetentionWaits, Means: "`retention waits for unfinished jobs`", Cost: attention, Traits: AllowsRestart,
+		Advice: "chronik-server queue show counts them; run workers, or raise the retention",
+		Manual: "run workers, or raise the retention"},
 	{Kind: Unclassified, Means: "a node of another release reports the problem", Cost: degraded,
 		Manual: adviceFollows},
 }

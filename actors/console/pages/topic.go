@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/adminclient/queues"
 	"github.com/chronik-go/chronik/internal/adminclient/topics"
 	"github.com/chronik-go/chronik/internal/adminclient/transactions"
 )
@@ -53,7 +55,8 @@ type topicShown struct {
 	List        list[topics.Partition]
 	ConfigList  list[topics.Config]
 	BlockedList list[transactions.Blocked]
-	Undeletable string // It says why the topic cannot be deleted, and is empty if it can.
+	Queues      []queues.Queue // It has an entry for each group if the topic is a work queue.
+	Undeletable string         // It says why the topic cannot be deleted, and is empty if it can.
 }
 
 // Finding the groups of a topic takes the offsets of every group, so it is done only where they are needed.
@@ -97,7 +100,11 @@ func showTopic(v *pageRequest) (any, error) {
 	shown.BlockedList = tableOf(v, "blocked", t.Blocked, blockedColumns()...)
 	overrides := slices.DeleteFunc(slices.Clone(t.Configs), func(c topics.Config) bool { return !c.Set })
 	shown.ConfigList = tableOf(v, "configs", overrides, configColumns()...)
-	return shown, nil
+	namesGroups := func(c topics.Config) bool { return kafkaconfig.IsQueue(map[string]string{c.Key: c.Value}) }
+	if slices.ContainsFunc(overrides, namesGroups) {
+		shown.Queues, err = resultOf(v, (&queues.Show{Topics: []string{t.Name}, Now: true}).Result)
+	}
+	return shown, err
 }
 
 // nodeListColumn sorts the shortest list of nodes first, which brings under-replicated partitions to the top.

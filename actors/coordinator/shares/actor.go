@@ -94,6 +94,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.partitions[m.Key].Tell(m)
 	case sharepartition.Reload:
 		a.partitions[m.Key].Tell(m)
+	case sharepartition.Start:
+		a.findOrSpawn(c, m.Key).Tell(m)
 	case sharepartition.LoadFailed:
 		a.backOff(c, m.Key)
 	case kit.ChildFailed:
@@ -151,7 +153,7 @@ func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address 
 	name := "share-" + shown + "-" + replica.Name() + "." + strconv.FormatUint(a.spawned, 10)
 	a.partitions[key] = c.Spawn(name, sharepartition.Spec(sharepartition.Options{
 		Key: key, Replica: replica, DLQWriter: c.Self().Child(DLQWriterName), Metrics: a.options.Metrics,
-		Image:    a.options.Image,
+		Image: a.options.Image, Account: a.options.Account,
 		Settings: func() sharepartition.Settings { return settingsOf(a.options.Configs(key.Group)) }, Log: c.Log(),
 	}))
 	a.keys[name] = key

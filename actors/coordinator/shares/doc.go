@@ -12,8 +12,8 @@
 //	loses     the state of its children: acquisition locks and pending DLQ writes
 //	mailbox   one by one
 //	blocks    never
-//	receives  sharepartition.Acquire, Acknowledge, Pass, Leave, Reload, LoadFailed; respawnDLQWriter
-//	sends     the first five to its children, and sharepartition.DLQWriterStarted
+//	receives  sharepartition.Acquire, Acknowledge, Pass, Leave, Reload, Start, LoadFailed; respawnDLQWriter
+//	sends     the first six to its children, and sharepartition.DLQWriterStarted
 //
 // A share session sends only its first request through the manager. The reply carries the address of the
 // share-partition actor, which the session uses until that actor stops.
@@ -22,6 +22,7 @@
 //
 //	actors/coordinator/shares/sharepartition  the actor of one share-partition
 //	actors/coordinator/shares/window          its in-flight records, as a pure state machine
+//	actors/coordinator/shares/queue           the index of a work queue, also pure
 //	actors/coordinator/shares/deadletter      the dead-letter queue writer (KIP-1191)
 //	actors/partition/shares       the durable share state, replicated with the partition
 //	actors/coordinator/groups/share           group membership and partition assignment

@@ -79,6 +79,9 @@ func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Con
 	if validates && image.IsInternal(name) {
 		return refuse(protocol.InvalidConfig, "The internal topic %s cannot have schema validation.", name)
 	}
+	if kafkaconfig.IsQueue(next) && image.IsInternal(name) {
+		return refuse(protocol.InvalidConfig, "The internal topic %s cannot be a queue.", name)
+	}
 	return nil
 }
 

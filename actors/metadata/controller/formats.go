@@ -29,6 +29,9 @@ func raiseFormat(tail *image.Image, command *metadatapb.Command) error {
 // neededFormat returns the format that a program has to read in order to act on a command, or 0.
 func neededFormat(tail *image.Image, command *metadatapb.Command) int32 {
 	switch {
+	case kafkaconfig.IsQueue(command.GetAlterConfig().GetSet()),
+		kafkaconfig.IsQueue(command.GetCreateTopic().GetConfigs()):
+		return image.QueueFormat
 	case skipsOffsets(command):
 		return image.SalvageFormat
 	case copies(command):

@@ -151,5 +151,8 @@ func checkGuardedConfigs(
 	if kafkaconfig.SchemaValidationOf(next).Enabled() && !kafkaconfig.SchemaValidationOf(has).Enabled() {
 		return errGuarded(guard, "it cannot have schema validation")
 	}
+	if kafkaconfig.IsQueue(next) && !kafkaconfig.IsQueue(has) {
+		return errGuarded(guard, "it cannot be a queue")
+	}
 	return nil
 }

@@ -9,6 +9,7 @@ const (
 	PolicyFormat    = 10 // a binding policy, protected topics, base terms, and replicas that are given up
 	MirrorFormat    = 11 // mirrors and CopyConfig
 	SalvageFormat   = 12 // Partition.Skips and Partition.Truncation
+	QueueFormat     = 13 // topics that are work queues
 )
 
 // Format returns the metadata format that a broker has to read in order to register. It is 0 until the first

@@ -56,6 +56,7 @@ func (p *Page) Write(ctx context.Context, to io.Writer) error {
 	}
 	writePartitions(t, p.partitions(i, isReporter))
 	p.writeSizes(t)
+	p.writeQueues(t, i)
 	if err := t.flush(); err != nil {
 		return err
 	}

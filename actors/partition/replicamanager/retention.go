@@ -49,7 +49,7 @@ func (r *retention) retain(c *kit.Context, replica *partition.Replica, now, sile
 	if view.Producers() > 0 {
 		replica.Core.Tell(group.Propose{Request: partition.ExpireProducers{Before: silent}, ReplyTo: c.Self()})
 	}
-	start, expired := view.Expired(now, replica.Config().Log)
+	start, expired := replica.Expired(now, replica.Config().Log)
 	if !expired || isSuspended {
 		return
 	}

@@ -23,8 +23,8 @@ func (t *Table) Encode(data []byte) []byte {
 	data = binary.AppendUvarint(data, uint64(len(t.groups)))
 	for _, name := range slices.Sorted(maps.Keys(t.groups)) {
 		g := t.groups[name]
-		data = binary.AppendVarint(appendString(data, name), int64(g.Epoch))
-		data = appendBatches(binary.AppendUvarint(data, uint64(g.Start+1)), g.Batches)
+		data = binary.AppendVarint(appendString(data, name), int64(g.epoch))
+		data = appendBatches(binary.AppendUvarint(data, uint64(g.start+1)), g.batches.list())
 	}
 	return data
 }
@@ -39,10 +39,11 @@ func DecodeTable(data []byte) (Table, error) {
 	}
 	for range n {
 		name := string(d.Bytes())
-		g := &group{State: State{Epoch: d.epoch(), Start: d.offset() - 1, Batches: d.batches()}}
-		if d.Failed() || !validBatches(g.Batches, g.Start) {
+		g, batches := &group{epoch: d.epoch(), start: d.offset() - 1}, d.batches()
+		if d.Failed() || !validBatches(batches, g.start) {
 			return Table{}, ErrFormat
 		}
+		g.write(g.start, batches)
 		t.groups[name] = g
 	}
 	if !d.Done() || len(t.groups) != n || uint64(n) > t.number {

@@ -39,9 +39,17 @@ type State struct {
 func (s *State) Complete() int64 {
 	n := int64(0)
 	for _, b := range s.Batches {
-		if b.State == Acknowledged || b.State == Archived {
-			n += int64(b.Last - b.First + 1)
-		}
+		n += b.complete()
 	}
 	return n
+}
+
+// IsComplete reports whether nothing is left to do for the records.
+func (b Batch) IsComplete() bool { return b.State == Acknowledged || b.State == Archived }
+
+func (b Batch) complete() int64 {
+	if b.IsComplete() {
+		return int64(b.Last - b.First + 1)
+	}
+	return 0
 }

@@ -3,6 +3,7 @@ package shares
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/chronik-go/chronik/internal/capacity"
@@ -16,10 +17,11 @@ type Table struct {
 	groups map[string]*group
 }
 
-// group is the state of one share group. Its batches are copied on write if Read or Clone has shared them.
+// group is the state of one share group. See State for the fields.
 type group struct {
-	State
-	seen bool
+	epoch   int32
+	start   protocol.Offset
+	batches batchSet
 }
 
 // Number returns how many commands have changed the table, 0 if it has always been empty.
@@ -34,9 +36,7 @@ func (t *Table) Read(name string) *State {
 	if g == nil {
 		return nil
 	}
-	g.seen = true
-	state := g.State
-	return &state
+	return &State{Epoch: g.epoch, Start: g.start, Batches: g.batches.list()}
 }
 
 // Progress is the part of a State from which the lag follows.
@@ -46,23 +46,23 @@ type Progress struct {
 }
 
 // Progress returns the progress of a group, and false if it was never initialized. Unlike Read, it does not
-// make the next write copy the batches.
+// copy the batches.
 func (t *Table) Progress(name string) (Progress, bool) {
 	g := t.groups[name]
 	if g == nil {
 		return Progress{}, false
 	}
-	return Progress{Start: g.Start, Complete: g.Complete()}, true
+	return Progress{Start: g.start, Complete: g.batches.complete}, true
 }
 
 // Bytes returns the memory of the state of a group, or 0 if it has none.
 func (t *Table) Bytes(name string) int64 {
-	const batchBytes = 24
+	const batchBytes = 48 // The nodes of the tree are about half full.
 	g := t.groups[name]
 	if g == nil {
 		return 0
 	}
-	return int64(capacity.ShareStateBytes + len(name) + cap(g.Batches)*batchBytes)
+	return int64(capacity.ShareStateBytes + len(name) + g.batches.len()*batchBytes)
 }
 
 // Groups returns the names of the groups, in no particular order.
@@ -72,9 +72,7 @@ func (t *Table) Groups() []string { return slices.Collect(maps.Keys(t.groups)) }
 func (t *Table) Clone() Table {
 	same := Table{number: t.number, groups: maps.Clone(t.groups)}
 	for name, g := range t.groups {
-		g.seen = true
-		one := *g
-		same.groups[name] = &one
+		same.groups[name] = &group{g.epoch, g.start, g.batches.clone()}
 	}
 	return same
 }
@@ -94,9 +92,9 @@ func (t *Table) Apply(c *Command) {
 		if t.groups == nil {
 			t.groups = map[string]*group{}
 		}
-		t.groups[c.Group] = &group{State: State{Epoch: c.Epoch, Start: c.Start}}
+		t.groups[c.Group] = &group{epoch: c.Epoch, start: c.Start}
 	case Write:
-		t.groups[c.Group].write(c)
+		t.groups[c.Group].write(c.Start, c.Batches)
 	case Delete:
 		delete(t.groups, c.Group)
 	}
@@ -105,22 +103,16 @@ func (t *Table) Apply(c *Command) {
 // Truncate forgets what the groups know of the offsets from end on.
 func (t *Table) Truncate(end protocol.Offset) {
 	for _, g := range t.groups {
-		g.Start = min(g.Start, end)
-		g.Batches = slices.DeleteFunc(slices.Clone(g.Batches), func(b Batch) bool { return b.First >= end })
-		if n := len(g.Batches) - 1; n >= 0 {
-			g.Batches[n].Last = min(g.Batches[n].Last, end-1)
-		}
+		g.start = min(g.start, end)
+		g.batches.clear(end, math.MaxInt64)
 	}
 }
 
-// write applies a Write command.
-func (g *group) write(c *Command) {
-	if g.seen {
-		g.Batches, g.seen = slices.Clone(g.Batches), false
+// write applies the changes of a Write command.
+func (g *group) write(start protocol.Offset, changes []Batch) {
+	for _, b := range changes {
+		g.batches.set(b)
 	}
-	g.Start = max(g.Start, c.Start)
-	g.Batches = from(merged(g.Batches, c.Batches), g.Start)
-	if len(g.Batches) == 0 {
-		g.Batches = nil // an idle group holds no memory
-	}
+	g.start = max(g.start, start)
+	g.batches.clear(0, g.start-1)
 }

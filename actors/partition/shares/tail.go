@@ -10,8 +10,8 @@ type Tail struct {
 	epochs map[string]int32
 }
 
-// Limits on the state. A group normally has far fewer batches, since it can acquire only a bounded number
-// of records.
+// Limits on the groups and on one write. A write normally has far fewer batches, since a group can acquire
+// only a bounded number of records.
 const (
 	maxGroups  = 10_000 // per partition
 	maxBatches = 100_000
@@ -21,7 +21,7 @@ const (
 func (t *Table) Tail() Tail {
 	tail := Tail{number: t.number}
 	for name, g := range t.groups {
-		tail.set(name, g.Epoch)
+		tail.set(name, g.epoch)
 	}
 	return tail
 }

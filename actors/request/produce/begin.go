@@ -216,7 +216,7 @@ func (b *planner) propose(replica *partition.Replica, records []byte,
 		b.gather.refuse(refOf(replica), answer, err)
 		return
 	}
-	checked, schemaRules, err := b.checkWithSchemas(replica, records)
+	checked, schemaRules, err := b.checkAll(replica, records)
 	if err != nil {
 		b.gather.refuse(refOf(replica), answer, err)
 		return

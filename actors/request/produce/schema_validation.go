@@ -25,6 +25,18 @@ func registryOf(env *request.Env) validation.Registry {
 	return env.Schemas
 }
 
+// checkAll is checkWithSchemas with the rules of a work queue. A batch with a target offset is exempt from
+// those too, since another cluster has accepted it.
+func (b *planner) checkAll(replica *partition.Replica, records []byte,
+) (partition.Append, *validation.Rules, error) {
+	queue, isCopy := replica.Config().Queue, batch.HasPlace(records)
+	checked, rules, err := b.checkWithSchemas(replica, records)
+	if err == nil && queue != nil && !isCopy {
+		err = checkJobs(checked.Batch, replica, queue, b.now)
+	}
+	return checked, rules, err
+}
+
 // checkWithSchemas is check with the fast path of schema validation. If that cannot accept the batch, it also
 // returns the rules by which the write actor has to validate it. A batch with a target offset is exempt,
 // because an import or a restore may copy it before its schemas.

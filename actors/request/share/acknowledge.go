@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -105,6 +106,7 @@ func outcomesOf(
 			return nil, false
 		}
 		before = b.LastOffset
+		cause := admintag.RejectCause(&b.UnknownTags)
 		for j, outcome := range b.AcknowledgeTypes {
 			if outcome < 0 || outcome > highest {
 				return nil, false
@@ -113,11 +115,15 @@ func outcomesOf(
 				First: protocol.Offset(b.FirstOffset), Last: protocol.Offset(b.LastOffset),
 				Type: window.AckType(outcome),
 			}
+			if one.Type == window.Reject {
+				one.Cause = cause
+			}
 			if count > 1 {
 				one.First += protocol.Offset(j)
 				one.Last = one.First
 			}
-			if n := len(outcomes); n > 0 && outcomes[n-1].Type == one.Type && outcomes[n-1].Last+1 == one.First {
+			if n := len(outcomes); n > 0 && outcomes[n-1].Type == one.Type && outcomes[n-1].Last+1 == one.First &&
+				outcomes[n-1].Cause == one.Cause {
 				outcomes[n-1].Last = one.Last
 				continue
 			}

@@ -63,6 +63,7 @@ type result struct {
 	code, acknowledged protocol.Code
 	leader             *partition.Leadership // the leader hint (KIP-951), or nil
 	region             partitionlog.Region
+	jobs               []byte // in place of region for a work queue
 	ranges             []window.Range
 	holding            *holdings.Holding // of region
 }
@@ -245,6 +246,8 @@ func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
 	case there:
 		w.take(one, region, &m)
 		w.resultOf(one.Key).holding = a.holdings.Hold(region.Release)
+	case m.Ranges != nil && m.Records == nil:
+		w.take(one, region, &m)
 	default:
 		one.drained, one.bytes = true, m.Bytes
 	}
@@ -254,12 +257,10 @@ func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
 // take adds acquired records to the response. The next request starts with the following partition.
 func (w *pendingRequest) take(one *sessionPartition, region partitionlog.Region, m *sharepartition.Acquired) {
 	result := w.resultOf(one.Key)
-	result.region, result.ranges = region, m.Ranges
+	result.region, result.jobs, result.ranges = region, m.Jobs, m.Ranges
 	one.answered = w.number
-	for _, r := range m.Ranges {
-		w.limits.MaxRecords -= int(r.Last-r.First) + 1
-	}
-	w.limits.MaxBytes -= int(region.Length)
+	w.limits.MaxRecords -= window.Count(m.Ranges)
+	w.limits.MaxBytes -= int(region.Length) + len(m.Jobs)
 	w.limits.MinBytes = 1
 	w.found, w.lock = true, m.Lock
 	for i := range one.session.parts {

@@ -31,8 +31,9 @@
 // MinBytes is met if one partition has that many bytes, or if the sizes that all partitions have reported add
 // up to it.
 //
-// Records are not copied: like a Fetch response, the response refers to regions of segment files. The actor
-// is spawned by actors/frontend/conn.
+// Records are not copied: like a Fetch response, the response refers to regions of segment files. Only the
+// jobs of a work queue are, since they are a few records from each of many batches. The actor is spawned
+// by actors/frontend/conn.
 //
 // This package is not part of the supported API.
 package share

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
@@ -26,8 +27,12 @@ func (a *Actor) respond(c *kit.Context, w *pendingRequest) {
 		if one.holding != nil && !one.holding.Take() {
 			return // The actor has been replaced, and the region released.
 		}
-		if replica := a.env.Replicas.LookupID(one.Topic, one.Partition); replica != nil && one.region.Length > 0 {
+		switch replica := a.env.Replicas.LookupID(one.Topic, one.Partition); {
+		case replica == nil:
+		case one.region.Length > 0:
 			replica.Sent(one.region, one.ranges[0].First)
+		case one.jobs != nil:
+			replica.SentJobs(len(one.jobs), window.Count(one.ranges))
 		}
 	}
 	conn.Tell(fetch.NewDone(w.slot, w.frame(endpoints)))
@@ -177,7 +182,8 @@ func (e *encoder) partition(one *result) {
 	e.int32(node)
 	e.int32(epoch)
 	e.noTags()
-	e.length(int(one.region.Length))
+	e.length(int(one.region.Length) + len(one.jobs))
+	e.buf = append(e.buf, one.jobs...)
 	if one.region.Length > 0 {
 		e.splices = append(e.splices, fetch.Splice{At: len(e.buf), Region: one.region})
 		one.region = partitionlog.Region{}

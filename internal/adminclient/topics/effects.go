@@ -34,6 +34,12 @@ var losses = []harm{
 	{[]string{kafkaconfig.CleanupPolicy}, (*configChange).lossByCompaction},
 	earlierCompaction(kafkaconfig.MinCompactionLag, "replaced records"),
 	earlierCompaction(kafkaconfig.DeleteRetention, "tombstones"),
+	{[]string{kafkaconfig.QueueGroups}, func(c *configChange) string {
+		after := kafkaconfig.Elements(c.after[kafkaconfig.QueueGroups])
+		isRemoved := func(group string) bool { return !slices.Contains(after, group) }
+		return when(slices.ContainsFunc(kafkaconfig.Elements(c.before[kafkaconfig.QueueGroups]), isRemoved),
+			"stops being a queue of a group, whose unfinished jobs can then expire, or come early or out of order")
+	}},
 	{[]string{kafkaconfig.RemoteStorage}, func(c *configChange) string {
 		return when(kafkaconfig.IsTiered(c.before) && !kafkaconfig.IsTiered(c.after),
 			"loses all records that are only in the bucket")

@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/disk"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
+	"github.com/chronik-go/chronik/cmd/commands/queues"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
@@ -19,6 +20,7 @@ func Run(world session.World, words []string) error {
 	var commands struct {
 		Topic       topics.Command       `cmd:""`
 		Group       groups.Command       `cmd:""`
+		Queue       queues.Command       `cmd:""`
 		ACL         access.ACLs          `cmd:""`
 		User        access.Users         `cmd:""`
 		Role        access.Roles         `cmd:""`

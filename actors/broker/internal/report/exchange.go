@@ -82,6 +82,7 @@ func (r *Reporter) scheduleRound(metadata kit.Address) {
 	now := e.clock.Now()
 	e.timer = e.clock.AfterFunc(now.Truncate(roundEvery).Add(roundEvery+kit.Beat).Sub(now), func() {
 		r.transactions.observe(r.Table, r.Now())
+		r.observeShares()
 		r.observeCapacity()
 		r.share(1)
 		r.watchMetadata()

@@ -53,6 +53,9 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	alarms = append(alarms, r.capacityAlarms()...)
 	alarms = append(alarms, r.keptFolderAlarms()...)
 	alarms = append(alarms, r.transactions.alarms(r.Node)...)
+	if shares := r.shareAlarms.Load(); shares != nil {
+		alarms = append(alarms, *shares...)
+	}
 	for _, problem := range r.Mirrors.Problems() {
 		alarm := admin.AlarmOf(events.Mirror)
 		if alarm.Key, alarm.Advice = problem.Key, problem.Advice; problem.Chosen {

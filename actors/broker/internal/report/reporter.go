@@ -42,6 +42,8 @@ type Sources struct {
 	Leaders   *partition.Leaders
 	IsOffline func(group wal.GroupID, replica uint64) bool
 	Static    map[string]string // configs of the configuration file, by Kafka's names
+	// StartQueue asks for the share-partition of a work queue, which counts its jobs.
+	StartQueue func(replica *partition.Replica, group string)
 
 	Peers          *link.Peers // nil on a standalone node
 	Health         *health.Monitor
@@ -80,10 +82,11 @@ type Reporter struct {
 	otherClusters   sightings // see noteOtherCluster
 	copy            copyCheck
 	transactions    openTransactions
-	keptFolders     atomic.Pointer[string]    // see FindKeptFolders
-	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
-	needsPasswords  bool                      // see config.Config.NeedsPasswords
-	namesOthers     bool                      // [[peers]] or join names other nodes
+	shareAlarms     atomic.Pointer[[]admin.Alarm] // see observeShares
+	keptFolders     atomic.Pointer[string]        // see FindKeptFolders
+	bucketElsewhere atomic.Pointer[time.Time]     // when a node with a bucket last asked this one
+	needsPasswords  bool                          // see config.Config.NeedsPasswords
+	namesOthers     bool                          // [[peers]] or join names other nodes
 }
 
 // State has the values that only the root actor knows.

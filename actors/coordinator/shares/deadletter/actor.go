@@ -19,7 +19,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/backoff"
-	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -48,19 +47,18 @@ type job struct {
 	failedWrites int             // consecutive failed writes
 	failedReads  int             // consecutive failed reads of the source records
 	timer        kit.Reminder    // ends the attempt or the backoff
-	backingOff   bool
-	awaitsRepair bool // of its source records; it does not count towards maxInflight
+	backingOff   bool            // It does not count towards maxInflight then, so a broken topic holds up no other group.
 }
 
 const (
 	// maxInflight bounds the active jobs and, separately, the appends that other nodes have forwarded. Further
 	// jobs are queued, and further forwarded appends fail with link.ErrBusy.
 	maxInflight = 64
-	// maxAttempts is the number of consecutive failures after which a job is abandoned. The backoff between
-	// attempts doubles from minBackoff up to maxBackoff.
+	// maxAttempts is the number of consecutive failures after which a job is reported as Delayed. The backoff
+	// between attempts doubles from minBackoff up to maxBackoff.
 	maxAttempts = 5
 	minBackoff  = time.Second
-	maxBackoff  = 30 * time.Second
+	maxBackoff  = 10 * time.Second
 	// requestTimeout bounds a request that creates the topic or forwards a batch to another node.
 	requestTimeout = 30 * time.Second
 	// attemptTimeout is how long the first attempt waits for a reply. It doubles with each failure.
@@ -100,6 +98,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Incoming:
 		a.onIncoming(c, m)
 	}
+	a.startQueued(c)
 }
 
 func (a *Actor) onSend(c *kit.Context, m Send) {
@@ -117,7 +116,6 @@ func (a *Actor) onSend(c *kit.Context, m Send) {
 	maps.DeleteFunc(ranges, func(old Delivered, _ bool) bool { return old.First < m.Oldest })
 	ranges[reply] = false
 	a.queue = append(a.queue, &job{Send: m, next: m.First})
-	a.startQueued(c)
 }
 
 // onTerminated drops the queued jobs of a share-partition that has stopped, since its successor sends them
@@ -139,7 +137,7 @@ func (a *Actor) startQueued(c *kit.Context) {
 
 func (a *Actor) inflight() (count int) {
 	for _, j := range a.active {
-		if !j.awaitsRepair {
+		if !j.backingOff {
 			count++
 		}
 	}
@@ -147,10 +145,11 @@ func (a *Actor) inflight() (count int) {
 }
 
 var (
-	errNoTopic    = errors.New("the topic does not exist, and none may be made")
-	errNotEnabled = errors.New("the topic does not allow dead letters: " + EnabledTopic + " is false")
+	errNoTopic    = errors.New("it does not exist")
+	errNotEnabled = errors.New("it needs " + EnabledTopic + "=true")
 	errInternal   = errors.New("its name begins with __, or is that of a trusted topic")
-	errNoLeader   = errors.New("the topic has no leader here")
+	errNoLeader   = errors.New("it has no leader here")
+	errTooLarge   = errors.New("a record exceeds its max.message.bytes")
 	errDiskLow    = errors.New("the disk is nearly full")
 )
 
@@ -161,17 +160,23 @@ func (a *Actor) write(c *kit.Context, token uint64) {
 	if one == nil {
 		return
 	}
+	if a.senders[one.ReplyTo] == nil { // Its successor, on this node or another, sends the range again.
+		delete(a.active, token)
+		one.timer.Stop()
+		return
+	}
 	one.backingOff = false
-	one.timer.Set(c, min(attemptTimeout<<one.failedWrites, requestTimeout), again{token})
+	timeouts := backoff.Policy{Min: attemptTimeout, Max: requestTimeout}
+	one.timer.Set(c, timeouts.Pause(one.failedWrites), again{token})
 	settings := a.options.Settings(one.Group)
 	if settings.Topic == "" { // The group's DLQ has been disabled in the meantime.
-		a.finish(c, token)
+		a.finish(token)
 		return
 	}
 	topic := a.options.Image().Topic(settings.Topic)
 	switch err := a.checkTopic(settings, topic); {
 	case err != nil:
-		a.abandon(c, token, err)
+		a.delay(c, token, err)
 	case topic == nil:
 		enabled := "true"
 		metadata.Call(a.options.Metadata, 0, metadata.Submit{
@@ -186,7 +191,7 @@ func (a *Actor) write(c *kit.Context, token uint64) {
 	}
 }
 
-// checkTopic returns a non-retriable error if the configured topic cannot serve as a dead-letter topic. topic
+// checkTopic returns an error if the configured topic cannot serve as a dead-letter topic. topic
 // is nil if it does not exist.
 func (a *Actor) checkTopic(s Settings, topic *image.Topic) error {
 	switch {
@@ -212,30 +217,28 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	leader := a.options.Leaders.Newest(kept.Group, replica, a.options.Node)
 	maxBytes := partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes
 	records, err := one.nextBatch(c.Now(), settings.Copy, maxBytes)
-	if err != nil && a.senders[one.ReplyTo] == nil { // The next leader sends the range again.
-		delete(a.active, token)
-		one.timer.Stop()
-		a.startQueued(c)
-		return
-	}
-	if one.awaitsRepair = err != nil && one.Source.AwaitsRepair(); err == nil {
+	if err == nil {
 		one.failedReads = 0
-	} else if one.failedReads++; one.failedReads >= maxAttempts && !one.awaitsRepair {
+	} else if one.failedReads++; one.failedReads >= maxAttempts && !one.Source.AwaitsRepair() && !one.NeedsContent {
 		// The headers alone still say where the records are.
 		a.log.Error().Err(err).Str("group", one.Group).Str("topic", one.Source.Topic).
 			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).
 			Msg("cannot read records; their dead letters go without content")
 		records, err = one.nextBatch(c.Now(), false, maxBytes)
 	}
-	if len(records) > maxBytes && settings.Copy {
+	if len(records) > maxBytes && settings.Copy && !one.NeedsContent {
 		c.Log().Error().Str("group", one.Group).Str("topic", one.Source.Topic).
 			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).Int("bytes", len(records)).
 			Msg("a record exceeds max.message.bytes of the dead-letter topic; its dead letter goes without content")
 		records = batch.Build(batch.Options{}, one.dlqRecord(one.next, batch.Record{}, c.Now()))
 	}
 	switch {
+	case err != nil && (one.failedReads >= maxAttempts || errors.Is(err, errTooLarge)):
+		a.delay(c, token, err)
 	case err != nil:
 		a.retry(c, token, one.failedReads)
+	case len(records) > maxBytes && one.NeedsContent:
+		a.delay(c, token, errTooLarge)
 	case leader.Node == partition.NoLeader:
 		a.onAttemptDone(c, token, errNoLeader)
 	case leader.Node == a.options.Node:
@@ -282,21 +285,22 @@ func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 }
 
 // onAttemptDone handles the result of one attempt. After a success the job continues with its next batch.
-// After an error it is retried, or abandoned at maxAttempts.
+// After an error it is retried.
 func (a *Actor) onAttemptDone(c *kit.Context, token uint64, err error) {
 	one := a.active[token]
 	switch {
 	case one == nil:
 	case err != nil:
-		if one.failedWrites++; one.failedWrites >= maxAttempts {
-			a.abandon(c, token, err)
+		if one.failedWrites+1 >= maxAttempts {
+			a.delay(c, token, err)
 			return
 		}
+		one.failedWrites++
 		a.retry(c, token, one.failedWrites)
 	default:
 		a.options.Metrics.wrote(int(one.end - one.next))
 		if one.next, one.failedWrites = one.end, 0; one.next > one.Last {
-			a.finish(c, token)
+			a.finish(token)
 			return
 		}
 		a.write(c, token)
@@ -316,7 +320,6 @@ func (a *Actor) onAgain(c *kit.Context, token uint64) {
 	due := a.active[token]
 	if due.backingOff {
 		a.write(c, token)
-		a.startQueued(c)
 		return
 	}
 	delete(a.active, token)
@@ -325,23 +328,21 @@ func (a *Actor) onAgain(c *kit.Context, token uint64) {
 	a.onAttemptDone(c, a.last, link.ErrTimeout)
 }
 
-func (a *Actor) abandon(c *kit.Context, token uint64, err error) {
+// delay retries a job whose failure needs an operator, and reports it. Its records stay unfinished.
+func (a *Actor) delay(c *kit.Context, token uint64, err error) {
 	one := a.active[token]
-	a.options.Metrics.abandoned(int(one.Last-one.next) + 1)
-	a.log.Error().Err(err).Str("group", one.Group).Str("letters", a.options.Settings(one.Group).Topic).
-		Str("topic", one.Source.Topic).Int32("partition", one.Source.Partition).
-		Int64("first", int64(one.next)).Int64("last", int64(one.Last)).
-		Msg("cannot write to a dead-letter topic; archiving the records without DLQ records")
-	c.Publish(events.Event{
-		Kind: events.RecordsSkipped, Text: "a share group has given up records",
-		Cause: "its dead-letter topic cannot be written", Count: int64(one.Last-one.next) + 1,
-		Groups: []string{one.Group}, Topics: []string{one.Source.Topic},
-	})
-	a.finish(c, token)
+	err = fmt.Errorf("the dead-letter topic %s cannot be written: %w", a.options.Settings(one.Group).Topic, err)
+	a.options.Metrics.delayed(int(one.Last-one.next) + 1)
+	a.log.Error().Err(err).Str("group", one.Group).Str("topic", one.Source.Topic).
+		Int32("partition", one.Source.Partition).Int64("first", int64(one.next)).Int64("last", int64(one.Last)).
+		Msg("records stay unfinished until their dead letters are written")
+	one.ReplyTo.Tell(Delayed{First: one.First, Err: err})
+	one.failedWrites++
+	a.retry(c, token, one.failedWrites)
 }
 
-// finish removes a job that was written or abandoned, and tells the share-partition to archive the records.
-func (a *Actor) finish(c *kit.Context, token uint64) {
+// finish removes a job that is done, and tells the share-partition to archive the records.
+func (a *Actor) finish(token uint64) {
 	one := a.active[token]
 	delete(a.active, token)
 	one.timer.Stop()
@@ -350,7 +351,6 @@ func (a *Actor) finish(c *kit.Context, token uint64) {
 		ranges[reply] = true
 	}
 	one.ReplyTo.Tell(reply)
-	a.startQueued(c)
 }
 
 // onIncoming appends a batch that the DLQ writer of another node has forwarded.

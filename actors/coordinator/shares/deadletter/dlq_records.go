@@ -8,18 +8,11 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	jobs "github.com/chronik-go/chronik/protocol/job"
 )
 
-// The headers of a DLQ record, and the values of headerMessage, are those of Kafka (KIP-1191).
+// The usual messages of a DLQ record are those of Kafka (KIP-1191).
 const (
-	headerPrefix     = "__dlq.errors."
-	headerTopic      = headerPrefix + "topic"
-	headerPartition  = headerPrefix + "partition"
-	headerOffset     = headerPrefix + "offset"
-	headerGroup      = headerPrefix + "group"
-	headerDeliveries = headerPrefix + "delivery.count"
-	headerMessage    = headerPrefix + "message"
-
 	reasonRejected  = "Offset rejected by client."
 	reasonExhausted = "Offset delivery count exceeded the threshold."
 )
@@ -79,21 +72,26 @@ func (j *job) dlqRecord(offset protocol.Offset, content batch.Record, now time.T
 	if j.Rejected {
 		reason = reasonRejected
 	}
+	for _, cause := range j.Causes {
+		if cause.First <= offset && offset <= cause.Last {
+			reason = cause.Cause
+		}
+	}
 	record := batch.Record{Timestamp: now.UnixMilli(), Key: content.Key, Value: content.Value}
 	for _, h := range content.Headers {
-		if !strings.HasPrefix(h.Key, headerPrefix) { // The source may itself be a DLQ record.
+		if !strings.HasPrefix(h.Key, jobs.LetterPrefix) { // The source may itself be a DLQ record.
 			record.Headers = append(record.Headers, h)
 		}
 	}
 	add := func(key, value string) {
 		record.Headers = append(record.Headers, batch.RecordHeader{Key: key, Value: []byte(value)})
 	}
-	add(headerTopic, j.Source.Topic)
-	add(headerPartition, strconv.Itoa(int(j.Source.Partition)))
-	add(headerOffset, strconv.FormatInt(int64(offset), 10))
-	add(headerGroup, j.Group)
-	add(headerDeliveries, strconv.Itoa(int(j.Deliveries)))
-	add(headerMessage, reason)
+	add(jobs.LetterTopic, j.Source.Topic)
+	add(jobs.LetterPartition, strconv.Itoa(int(j.Source.Partition)))
+	add(jobs.LetterOffset, strconv.FormatInt(int64(offset), 10))
+	add(jobs.LetterGroup, j.Group)
+	add(jobs.LetterDeliveries, strconv.Itoa(int(j.Deliveries)))
+	add(jobs.LetterMessage, reason)
 	return record
 }
 
@@ -124,6 +122,10 @@ func (j *job) read(last protocol.Offset, maxBytes, maxRecord int,
 			continue
 		}
 		_ = b.Read(maxRecord, func(r *batch.Record) bool { // a broken batch has no contents
+			if r.Omitted > 0 && r.Offset >= j.next && r.Offset <= last && j.NeedsContent {
+				full, last = true, r.Offset-1
+				return false
+			}
 			if r.Offset < j.next || r.Offset > last || r.Omitted > 0 {
 				return r.Offset < last
 			}
@@ -136,6 +138,9 @@ func (j *job) read(last protocol.Offset, maxBytes, maxRecord int,
 			}
 			return true
 		})
+	}
+	if last < j.next {
+		return nil, last, errTooLarge
 	}
 	return contents, last, nil
 }

@@ -11,8 +11,8 @@
 //	mailbox   one by one
 //	blocks    on disk, when it reads source records to copy them
 //	receives  Send, group.Proposed, link.Incoming, link.Returned, metadata.Submitted, again
-//	sends     Delivered, once per Send; group.Propose (partitions that this node leads), link.Call (other
-//	          nodes), metadata.Submit (to create a dead-letter topic)
+//	sends     Delivered, once per Send; Delayed; group.Propose (partitions that this node leads), link.Call
+//	          (other nodes), metadata.Submit (to create a dead-letter topic)
 //
 // # Write path
 //
@@ -33,16 +33,19 @@
 // # Failures
 //
 //	failure                                        handling
-//	the topic is missing and auto-creation is off  the write is abandoned at once
-//	the topic is not enabled as a DLQ, or its      the write is abandoned at once
+//	the topic is missing and auto-creation is off  retried with backoff, and reported at once
+//	the topic is not enabled as a DLQ, or its      the same
 //	name is not allowed
-//	no leader, a full disk, a lost connection      retried with backoff, abandoned after maxAttempts
+//	no leader, a full disk, a lost connection      retried with backoff, and reported after maxAttempts
 //	a compressed copy exceeds max.message.bytes    the DLQ record has only the six headers; logged
 //	the source record cannot be read               the same, after maxAttempts reads; the error is logged
 //	it is damaged, and has other replicas          retried until the repair, or until another node leads
 //
-// A record whose DLQ write is abandoned is still archived, as in Kafka, so that it does not block its share
-// group. The writer logs an error and counts the record as "failed" in chronik_share_dead_letters_total.
+// The dead letter of a job in a work queue never lacks its content: it is retried and reported instead.
+//
+// Kafka archives a record whose dead letter cannot be written, and so loses it. Here it stays Archiving until
+// the write succeeds, or the group no longer has a dead-letter topic. The writer reports that by Delayed, which
+// becomes a problem in the status of the cluster.
 //
 // Imported by actors/coordinator/shares/sharepartition and actors/coordinator/shares.
 //

@@ -40,14 +40,14 @@ type Settings struct {
 // EnabledTopic is the topic config that must be true for a topic to serve as a dead-letter queue.
 const EnabledTopic = "errors.deadletterqueue.group.enable"
 
-// Metrics counts the records whose DLQ write succeeded or was abandoned. A nil *Metrics records nothing.
+// Metrics counts the records whose DLQ write has succeeded or failed. A nil *Metrics records nothing.
 type Metrics struct{ written, failed prometheus.Counter }
 
 // NewMetrics returns the metrics of a node.
 func NewMetrics(registerer prometheus.Registerer) *Metrics {
 	all := kit.Registered(registerer, prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "chronik_share_dead_letters_total",
-		Help: "Records that share groups gave up: written to their dead-letter topic, or lost as that failed.",
+		Help: "Records written to dead-letter topics, and failed attempts to write one.",
 	}, []string{"result"}))
 	return &Metrics{written: all.WithLabelValues("written"), failed: all.WithLabelValues("failed")}
 }
@@ -58,7 +58,7 @@ func (m *Metrics) wrote(records int) {
 	}
 }
 
-func (m *Metrics) abandoned(records int) {
+func (m *Metrics) delayed(records int) {
 	if m != nil {
 		m.failed.Add(float64(records))
 	}

@@ -15,9 +15,15 @@ import (
 )
 
 // available estimates how many bytes of records can be acquired now. It returns math.MaxInt if records await
-// redelivery, so that they never wait for a session's minimum size.
+// redelivery, or are jobs of a queue, so that they never wait for a session's minimum size.
 func (a *Actor) available() int {
 	settings, view := a.settings(), a.replica.View()
+	if a.jobs != nil {
+		if a.pendingChecks > 0 || a.jobs.Counts().Ready == 0 || a.window.InFlight() >= settings.Records {
+			return 0
+		}
+		return math.MaxInt
+	}
 	a.window.AdvanceStart(view.Start())
 	next := a.window.Next()
 	switch {
@@ -37,6 +43,9 @@ func (a *Actor) available() int {
 
 // acquire reads one region of the log and acquires records from it for the session.
 func (a *Actor) acquire(c *kit.Context, m *Acquire) Acquired {
+	if a.jobs != nil {
+		return a.acquireJobs(c, m)
+	}
 	if bytes := a.available(); bytes == 0 || bytes < m.MinBytes {
 		return Acquired{Bytes: bytes}
 	}

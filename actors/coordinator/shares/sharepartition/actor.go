@@ -1,6 +1,7 @@
 package sharepartition
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/shares"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
@@ -26,6 +28,7 @@ type Options struct {
 	Image     func() *image.Image // returns the current metadata image
 	Settings  func() Settings     // returns the group's configs in that image
 	DLQWriter kit.Address         // the node's dead-letter queue writer
+	Account   *capacity.Account
 	Metrics   *Metrics
 	Log       *zerolog.Logger
 }
@@ -58,8 +61,17 @@ type Actor struct {
 	pendingChecks  int     // unanswered leadership checks; no records are acquired meanwhile
 	fetchingRemote bool    // the next records are being fetched from remote storage
 
-	archiving []window.DLQRange // ranges that are not in the dead-letter topic yet, oldest first
-	dlqSends  int               // how many of them the DLQ writer has
+	archiving []archiving              // ranges that are not in the dead-letter topic yet, oldest first
+	dlqSends  int                      // how many of them the DLQ writer has
+	causes    []window.Acknowledgement // the rejections with a cause that go into the next write
+
+	jobs *jobs // nil unless the topic is a work queue of the group
+	// isUninitialized says that the group has no durable state here yet. The actor only counts the jobs then.
+	isUninitialized bool
+
+	ledger   *capacity.Ledger
+	status   *partition.ShareStatusCell
+	withdraw func() // takes back the status, the ledger and the gauge
 
 	proposals coordinatorkit.Proposals[uint64] // with the tokens that propose was given
 	idleTimer kit.Reminder
@@ -69,6 +81,7 @@ type Actor struct {
 type pendingWrite struct {
 	number  uint16
 	callers []caller
+	causes  []window.Acknowledgement
 }
 
 // caller identifies the sender of a request that awaits a reply.
@@ -117,10 +130,7 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		metrics, counted := a.options.Metrics, &a.counted
-		c.OnReplace(func() { metrics.inFlight(counted, 0) })
-		a.propose(c, readState, partition.ReadShares{Group: a.options.Group})
-		a.idleTimer.Set(c, idleInterval, idle{})
+		a.onStarted(c)
 	case kit.Batch:
 		for message := range m.All() {
 			a.on(c, message)
@@ -129,6 +139,19 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Stopping:
 		a.onStopping(c)
 	}
+}
+
+func (a *Actor) onStarted(c *kit.Context) {
+	metrics, counted, ledger := a.options.Metrics, &a.counted, a.options.Account.Open()
+	status, withdrawStatus := a.replica.OpenShareStatus(a.options.Group)
+	a.ledger, a.status, a.withdraw = ledger, status, func() {
+		metrics.inFlight(counted, 0)
+		ledger.Close()
+		withdrawStatus()
+	}
+	c.OnReplace(a.withdraw)
+	a.propose(c, readState, partition.ReadShares{Group: a.options.Group})
+	a.idleTimer.Set(c, idleInterval, idle{})
 }
 
 func (a *Actor) on(c *kit.Context, message any) {
@@ -142,11 +165,18 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case idle:
 		a.onIdle(c)
 		return
+	case Start, wake: // The end of the turn does all that is due.
+		return
+	case queueTimer:
+		a.jobs.timer.Stop()
+		a.jobs.timerAt = 0
+		return
 	}
 	if _, is := message.(DLQWriterStarted); is && a.window == nil {
 		return // Nothing was sent to the earlier writer.
 	}
-	if request, asks := message.(kit.Request); asks && a.shouldStop() {
+	if request, asks := message.(kit.Request); asks && (a.shouldStop() || a.isUninitialized) {
+		a.stopping = true // The successor of an uninitialized actor reads the state again.
 		request.Refuse(kit.ErrStopped)
 		return
 	}
@@ -178,6 +208,8 @@ func (a *Actor) serve(c *kit.Context, message any) {
 		a.watched = a.watched && m.Token != a.watch
 	case deadletter.Delivered:
 		a.onDelivered(c, m)
+	case deadletter.Delayed:
+		a.onDelayed(m)
 	case DLQWriterStarted:
 		a.resendToDLQ(c)
 	case expired:
@@ -197,7 +229,7 @@ func (a *Actor) settings() *Settings {
 // window is valid only in the leader epoch in which it was loaded.
 func (a *Actor) shouldStop() bool {
 	a.leadership = a.replica.Leadership()
-	if a.window != nil && (!a.leadership.Ready || a.leadership.Epoch != a.epoch) {
+	if a.window != nil && (!a.leadership.Ready || a.leadership.Epoch != a.epoch || a.isIndexOutdated()) {
 		a.stopping = true
 	}
 	return a.stopping
@@ -215,7 +247,7 @@ func (a *Actor) onAcquire(c *kit.Context, m Acquire) {
 	a.maybeCheckLeadership(c)
 	reply := a.acquire(c, &m)
 	reply.Token, reply.From = m.Token, c.Self()
-	if reply.Records == nil && reply.Code == protocol.None {
+	if reply.Ranges == nil && reply.Code == protocol.None {
 		a.waiting = append(a.waiting, waiter{m.Session, m.MinBytes, caller{m.Waiter, m.Token}})
 	}
 	m.ReplyTo.Tell(reply)
@@ -232,6 +264,11 @@ func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 	code := a.window.Acknowledge(m.Session, m.All, settings.Limits, until)
 	if code == protocol.None {
 		a.options.Metrics.acknowledged(m.All)
+		for _, one := range m.All {
+			if one.Cause != "" {
+				a.causes = append(a.causes, one)
+			}
+		}
 		if a.window.Changed() && !planted.AcceptEarly {
 			a.callers = append(a.callers, caller{m.ReplyTo, m.Token})
 			return
@@ -245,6 +282,9 @@ func renews(a window.Acknowledgement) bool { return a.Type == window.Renew }
 func (a *Actor) onLeave(m Leave) {
 	a.clearNotified(m.Session)
 	a.removeWaiter(m.Session)
+	if a.jobs != nil {
+		delete(a.jobs.workers, m.Session)
+	}
 	a.options.Metrics.left(a.window.Leave(m.Session, a.settings().Limits))
 }
 
@@ -275,19 +315,37 @@ func (a *Actor) endTurn(c *kit.Context) {
 	if a.window == nil {
 		return
 	}
+	if a.jobs != nil {
+		a.advanceQueue(c)
+	}
 	if a.window.Changed() && len(a.writes) < maxWrites {
 		a.flush(c)
 	}
 	a.notifyWaiter(c)
 	a.armLockTimer(c)
 	c.Guard(func() { a.options.Metrics.inFlight(&a.counted, a.window.InFlight()) })
+	a.publishStatus()
+}
+
+// publishStatus tells operators of the jobs and of what keeps records unfinished.
+func (a *Actor) publishStatus() {
+	status, problem := partition.ShareStatus{Epoch: a.epoch, Config: a.replica.Config()}, a.deadLetterProblem()
+	if a.jobs != nil {
+		status.Jobs, problem = a.jobs.counted(), cmp.Or(problem, a.jobs.problem)
+	}
+	if problem != nil {
+		status.Problem = problem.Error()
+	}
+	if before := a.status.Load(); before == nil || *before != status {
+		a.status.Store(new(status))
+	}
 }
 
 // flush proposes all changes since the last write.
 func (a *Actor) flush(c *kit.Context) {
 	write := a.window.NextWrite()
-	a.writes = append(a.writes, pendingWrite{number: write.Number, callers: a.callers})
-	a.callers = nil
+	a.writes = append(a.writes, pendingWrite{number: write.Number, callers: a.callers, causes: a.causes})
+	a.callers, a.causes = nil, nil
 	a.propose(c, uint64(write.Number), partition.WriteShares{
 		Group: a.options.Group, StateEpoch: a.state, Epoch: a.epoch, Start: write.Start, Batches: write.Batches,
 	})
@@ -319,9 +377,9 @@ func (a *Actor) onExpired(c *kit.Context) {
 }
 
 // onIdle stops the actor if it has no recent requests, waiters, uncommitted writes, locks or pending DLQ
-// writes. All of its state is durable then.
+// writes. All of its state is durable then. The actor of a queue stays, because it counts the jobs.
 func (a *Actor) onIdle(c *kit.Context) {
-	needed := a.busy || len(a.waiting) > 0 || len(a.writes) > 0 || a.window == nil
+	needed := a.busy || len(a.waiting) > 0 || len(a.writes) > 0 || a.window == nil || a.jobs != nil
 	if !needed {
 		_, needed = a.window.Deadline()
 	}
@@ -332,6 +390,12 @@ func (a *Actor) onIdle(c *kit.Context) {
 	// If a session has ended before its Pass, the others would get records only when they ask again.
 	a.unwatch(c)
 	a.busy, a.notified = false, 0
+	if a.jobs != nil {
+		clear(a.jobs.workers)
+		for _, one := range a.waiting {
+			a.jobs.workers[one.session] = true
+		}
+	}
 	a.idleTimer.Set(c, idleInterval, idle{})
 }
 
@@ -364,6 +428,9 @@ func (a *Actor) watchPartition(c *kit.Context) {
 	if settings.Committed {
 		offset = max(a.window.End(), view.LastStable())
 	}
+	if a.jobs != nil {
+		offset = a.jobs.seen
+	}
 	a.watch++
 	a.watched = true
 	a.replica.Await(partition.Wait{
@@ -381,7 +448,7 @@ func (a *Actor) unwatch(c *kit.Context) {
 
 func (a *Actor) onStopping(c *kit.Context) {
 	a.unwatch(c)
-	a.options.Metrics.inFlight(&a.counted, 0)
+	a.withdraw()
 }
 
 func (w *pendingWrite) reply(code protocol.Code) {
@@ -393,8 +460,13 @@ func (w *pendingWrite) reply(code protocol.Code) {
 // open builds the window from the durable state, resends the records that are still Archiving to the DLQ
 // writer, and handles the stashed messages.
 func (a *Actor) open(c *kit.Context, state *shares.State) {
-	a.window, a.isr = window.Open(state), a.replica.Leadership().InSync
-	a.sendToDLQ(c, a.window.PendingDLQ(a.settings().Limits)...)
+	if a.isr = a.replica.Leadership().InSync; a.replica.Config().Queue.Serves(a.options.Group) {
+		a.openQueue(state)
+		a.advanceQueue(c)
+	} else {
+		a.window = window.Open(state)
+		a.sendToDLQ(c, nil, a.window.PendingDLQ(a.settings().Limits)...)
+	}
 	for _, message := range a.stash.Take() {
 		a.serve(c, message)
 	}

@@ -10,13 +10,14 @@
 //	actor     share-<group>-<partition>
 //	parent    shares
 //	children  none
-//	owns      the in-flight records and their acquisition locks
+//	owns      the in-flight records and their acquisition locks; the index of a work queue
 //	on panic  stopped; after a backoff, the next request spawns a new actor, which loads the durable state
 //	loses     the acquisition locks: their records are available again, with their last written delivery count
 //	mailbox   batched: all acknowledgements of a turn become one proposal to the partition's Raft group
-//	blocks    on disk, when a cold read looks up an index
-//	receives  Acquire, Acknowledge, Pass, Leave, Reload, group.Proposed, partition.Woken,
-//	          deadletter.Delivered, DLQWriterStarted, remoteFetched, expired, idle
+//	blocks    on disk, when a cold read looks up an index, and when it reads jobs
+//	receives  Acquire, Acknowledge, Pass, Leave, Reload, Start, group.Proposed, partition.Woken,
+//	          deadletter.Delivered, deadletter.Delayed, DLQWriterStarted, remoteFetched, expired, idle, wake,
+//	          queueTimer
 //	sends     Acquired, Acknowledged, Ready (share sessions); group.Propose and partition.Wait (the partition);
 //	          deadletter.Send; LoadFailed (the parent)
 //
@@ -33,6 +34,14 @@
 // proposed to the Raft group, and an acknowledgement gets its reply when a quorum has committed it. Several
 // proposals may be in flight. A proposal that is refused with group.ErrBusy is rolled back, which leaves its
 // records acquired by the same session as before. Any other failure stops the actor, which loses its locks.
+//
+// # Work queues
+//
+// If the topic names the group in queue.groups, the actor reads the log into an index of the unfinished jobs
+// (package queue), which decides what is acquired. The window and the durable state stay the same. A response
+// has copies of the acquired records, and no region of the log. The actor publishes its counts as a
+// partition.ShareStatus, and runs for as long as this node leads. It stops when a config changes that the
+// index depends on, or when unfinished jobs are deleted.
 //
 // # Waiting for records
 //

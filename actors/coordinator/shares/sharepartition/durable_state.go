@@ -35,9 +35,14 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 // could resolve a later offset and skip the records in between.
 func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 	read, _ := m.Result.(partition.SharesRead)
+	isQueue := a.replica.Config().Queue.Serves(a.options.Group)
 	switch {
 	case m.Err != nil, a.replica.Restoring(a.replica.View()):
 		a.giveUpLoad(c)
+		return
+	case read.State == nil && isQueue && a.stash.Len() == 0:
+		a.epoch, a.isUninitialized = read.Epoch, true
+		a.open(c, &shares.State{})
 		return
 	case read.State == nil:
 		a.failLoad(protocol.UnknownTopicOrPartition)
@@ -48,7 +53,9 @@ func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 		a.open(c, read.State)
 		return
 	}
-	start, err := resolveStartOffset(a.settings().Start, a.replica.View(), c.Now())
+	reset := a.settings().Start
+	reset.Earliest = reset.Earliest || isQueue // A queue skips no job.
+	start, err := resolveStartOffset(reset, a.replica.View(), c.Now())
 	if a.maybeAwaitRemoteFetch(c, err) {
 		return
 	}
@@ -131,7 +138,8 @@ func (a *Actor) onWritten(c *kit.Context, m group.Proposed) {
 	a.writes = append(a.writes[:at], a.writes[at+1:]...)
 	if m.Err == nil {
 		write.reply(protocol.None)
-		a.sendToDLQ(c, a.window.Commit(write.number)...)
+		a.sendToDLQ(c, write.causes, a.window.Commit(write.number)...)
+		a.settle(c)
 		a.reportDropped(c)
 		return
 	}

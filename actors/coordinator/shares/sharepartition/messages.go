@@ -35,7 +35,7 @@ type Acquire struct {
 // Refuse implements kit.Request.
 func (m Acquire) Refuse(err error) { m.ReplyTo.Tell(Acquired{Token: m.Token, Err: err}) }
 
-// Acquired is the reply to Acquire. If it has no Records, Code or Err, the session has been queued as a
+// Acquired is the reply to Acquire. If it has no Ranges, Code or Err, the session has been queued as a
 // waiter and will get a Ready with the same token.
 type Acquired struct {
 	Token   uint64
@@ -43,6 +43,7 @@ type Acquired struct {
 	Code    protocol.Code
 	Err     error // the request was not handled and can be retried
 	Records *Records
+	Jobs    []byte // in place of Records for a work queue: batches with only the acquired records
 	Ranges  []window.Range
 	Lock    time.Duration // duration of the acquisition lock, counted from now
 	Bytes   int           // bytes available, if they are fewer than Acquire.MinBytes
@@ -125,6 +126,11 @@ type Reload struct {
 	Key
 }
 
+// Start makes the actor of a work queue run, and look at the topic's configs, although no session asks it.
+type Start struct {
+	Key
+}
+
 // LoadFailed tells the manager that the actor stops because the partition's Raft group could not give it the
 // durable state. The replica may still look ready, so a successor without a backoff would fail in a loop.
 type LoadFailed struct {
@@ -140,3 +146,9 @@ type expired struct{}
 
 // idle triggers the check whether the actor is unused and can stop.
 type idle struct{}
+
+// wake causes a turn, in which the index of a queue reads on.
+type wake struct{}
+
+// queueTimer causes a turn when a job is due, or its backoff is over.
+type queueTimer struct{}

@@ -50,14 +50,9 @@ func NewMetrics(registerer prometheus.Registerer) *Metrics {
 }
 
 func (m *Metrics) delivered(ranges []window.Range) {
-	if m == nil {
-		return
+	if m != nil {
+		m.acquisitions.Add(float64(window.Count(ranges)))
 	}
-	records := 0
-	for _, one := range ranges {
-		records += int(one.Last-one.First) + 1
-	}
-	m.acquisitions.Add(float64(records))
 }
 
 func (m *Metrics) acknowledged(all []window.Acknowledgement) {

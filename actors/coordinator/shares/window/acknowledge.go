@@ -22,6 +22,7 @@ const (
 type Acknowledgement struct {
 	First, Last protocol.Offset
 	Type        AckType
+	Cause       string // of a Reject, for the dead letters; it may be empty
 }
 
 // Acknowledge applies the acknowledgements of a session atomically: if one is invalid, none is applied. The
@@ -133,8 +134,7 @@ func (w *Window) Deadline() (int64, bool) {
 	return next, held
 }
 
-// FinishArchiving moves records from Archiving to Archived after their DLQ write has succeeded or been
-// abandoned.
+// FinishArchiving moves records from Archiving to Archived after their DLQ write has succeeded.
 func (w *Window) FinishArchiving(first, last protocol.Offset) {
 	w.change(first, last, func(r *run) {
 		if r.state == shares.Archiving && r.write == 0 {

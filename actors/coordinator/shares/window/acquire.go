@@ -18,6 +18,14 @@ type Range struct {
 	Deliveries  int16 // delivery count, including this delivery
 }
 
+// Count returns the number of offsets in ranges.
+func Count(ranges []Range) (count int) {
+	for _, one := range ranges {
+		count += int(one.Last-one.First) + 1
+	}
+	return count
+}
+
 // Span is a range of offsets. Last is inclusive.
 type Span struct{ First, Last protocol.Offset }
 

@@ -10,7 +10,7 @@
 //	              Available     the consumer releases it, its lock expires, or the share session closes
 //	              Archiving     it is rejected, or released at the delivery limit, and the group has a DLQ
 //	              Archived      the same without a DLQ, or the consumer reports a gap
-//	Archiving     Archived      the write to the dead-letter queue (DLQ) has ended (FinishArchiving)
+//	Archiving     Archived      the write to the dead-letter queue (DLQ) has succeeded (FinishArchiving)
 //	Acknowledged  final
 //	Archived      final
 //
@@ -18,6 +18,8 @@
 // Until Commit, the record can be neither acquired nor acknowledged. Rollback restores its previous state and
 // holder. Acquisitions are not written, so a new leader finds acquired records Available, with their previous
 // delivery count. A consumer may therefore see a delivery count twice, but never sees it decrease.
+//
+// The window of a work queue is sparse; see sparse.go.
 //
 // # Memory
 //

@@ -48,6 +48,9 @@ func (r *run) isAcquired() bool { return r.state == shares.Acquired }
 // isFinal reports whether the records are Acknowledged or Archived. That state may still be uncommitted.
 func (r *run) isFinal() bool { return isFinal(r.state) }
 
+// isInFlight reports whether the records count towards the limit of locks.
+func (r *run) isInFlight() bool { return !r.isFinal() && r.state != untracked }
+
 func isFinal(state shares.RecordState) bool {
 	return state == shares.Acknowledged || state == shares.Archived
 }
@@ -70,6 +73,10 @@ type Window struct {
 	write       uint16          // number of the write that collects new transitions
 	dirty       bool            // that write has at least one transition
 	dropped     Dropped         // see TakeDropped
+
+	isSparse bool            // see sparse.go
+	settled  []Settled       // see TakeSettled
+	written  protocol.Offset // the start offset in the last write
 }
 
 // Open builds a window from the durable state of a share-partition.
@@ -88,7 +95,7 @@ func Open(kept *shares.State) *Window {
 // append adds a run that ends with last.
 func (w *Window) append(r run, last protocol.Offset) {
 	r.first = w.end
-	if !r.isFinal() {
+	if r.isInFlight() {
 		w.inflight += int64(last-w.end) + 1
 	}
 	w.end = last + 1
@@ -162,7 +169,7 @@ func (w *Window) last(i int) protocol.Offset {
 // count adds the records of run i to the in-flight count, or subtracts them if sign is -1. Final records do
 // not count.
 func (w *Window) count(i int, sign int64) {
-	if !w.runs[i].isFinal() {
+	if w.runs[i].isInFlight() {
 		w.inflight += sign * int64(w.last(i)-w.runs[i].first+1)
 	}
 }

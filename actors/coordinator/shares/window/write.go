@@ -44,7 +44,7 @@ func (w *Window) NextWrite() Write {
 			write.add(shares.Batch{First: r.first, Last: w.last(i), State: r.state, Deliveries: r.deliveries()})
 		}
 	}
-	w.dirty = false
+	w.dirty, w.written = false, write.Start
 	if w.write++; w.write == 0 {
 		w.write = 1
 	}
@@ -102,7 +102,9 @@ func (w *Window) Commit(number uint16) []DLQRange {
 			w.dropped.Records += int64(w.last(i)-r.first) + 1
 		}
 		*r = run{first: r.first, state: r.state, count: r.deliveries()}
-		if r.isAvailable() && !planted.PassReturned {
+		if w.isSparse {
+			w.untrack(i)
+		} else if r.isAvailable() && !planted.PassReturned {
 			w.free = min(w.free, r.first)
 		}
 	}

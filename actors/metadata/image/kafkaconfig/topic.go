@@ -1,6 +1,7 @@
 package kafkaconfig
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -309,7 +310,7 @@ var Topic = newTable(append([]Definition{
 		Synonyms: []Synonym{{Name: "unclean.leader.election.enable"}},
 		Doc:      "A replica that misses acknowledged records never leads. " + GoingOn,
 	},
-}, schemaDefinitions()...))
+}, slices.Concat(schemaDefinitions(), queueDefinitions())...))
 
 // IsProtected reports whether a topic with these configs of its own has DeletionProtection.
 func IsProtected(configs map[string]string) bool { return isTrue(configs[DeletionProtection]) }

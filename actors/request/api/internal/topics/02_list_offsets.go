@@ -34,7 +34,8 @@ import (
 // the disk; all others are served from memory. If a lookup needs records from tiered storage, the request
 // waits for the remote fetch and repeats the lookup. As in Kafka, -5 and -6 find nothing in a topic without
 // tiered storage. With admintag.CopyTag, the latest offset comes with a partition.CopyDescription.
-// With admintag.SizesTag, the earliest one comes with the sizes of a tiered partition.
+// With admintag.SizesTag, the earliest one comes with the sizes of a tiered partition. With admintag.JobsTag,
+// the latest one comes with the jobs of a work queue.
 
 // The timestamps with a special meaning.
 const (
@@ -226,6 +227,9 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 		if admintag.CopyTag.IsIn(&o.request.UnknownTags) {
 			admintag.CopyTag.Set(&found.UnknownTags, replica.DescribeCopy())
 		}
+		if group := ""; admintag.JobsTag.Read(&p.UnknownTags, &group) {
+			return o.countJobs(replica, group, found)
+		}
 	case timeEarliest, timeEarliestLocal, timeLatestTiered, timeEarliestPending:
 		if at := specialOffset(s.View, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {
 			found.Offset, found.LeaderEpoch = int64(at), int32(s.View.EpochAt(at))
@@ -238,6 +242,17 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 		return o.search(replica, s, p.Timestamp, found)
 	}
 	return protocol.None
+}
+
+// countJobs adds the counts that the share-partition of a queue has last published.
+func (o *offsetListing) countJobs(
+	replica *partition.Replica, group string, found *kmsg.ListOffsetsResponseTopicPartition,
+) protocol.Code {
+	code := o.Env.Refusal(o.client, acl.Describe, acl.Group(group))
+	if jobs, known := replica.Jobs(group); known && code == protocol.None {
+		admintag.JobsTag.Set(&found.UnknownTags, jobs)
+	}
+	return code
 }
 
 // specialOffset returns the offset that a special timestamp denotes: the log start offset, the local log

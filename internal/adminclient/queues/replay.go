@@ -1,0 +1,204 @@
+package queues
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/protocol/job"
+)
+
+// Replay moves the dead letters of a queue back into it, each to the partition that it came from.
+//
+// It deletes letters only after their jobs are acknowledged, so an interruption can repeat jobs, and loses
+// none. A log can only be deleted from its start. So if other records precede a letter of the queue, they are
+// appended to the dead-letter topic again.
+type Replay struct {
+	Topic string
+	Group string // It may be empty if the queue has only one.
+}
+
+// replay is a Replay in progress, and its result.
+type replay struct {
+	Rules
+	Replayed int64 `json:"replayed"`
+	Empty    int64 `json:"without_content"` // letters that stay, because they have no job to send back
+
+	*cluster  `json:"-"`
+	producer  *kgo.Client
+	hasOthers bool // The queue has other groups, which must not get the jobs again.
+}
+
+// Run replays the letters that are there when it begins.
+func (q *Replay) Run(s *ops.Session) error {
+	r, err := q.prepare(s)
+	if err != nil {
+		return err
+	}
+	starts, ends, err := r.logRanges(r.DeadLetters)
+	for _, index := range slices.Sorted(maps.Keys(ends)) {
+		if err == nil {
+			err = r.partition(index, starts[index].Offset, ends[index].Offset)
+		}
+	}
+	if err != nil {
+		err = fmt.Errorf("the other letters stay in %s, and a repeated command may send some twice: %w",
+			r.DeadLetters, err)
+	} else if r.Empty > 0 {
+		err = fmt.Errorf("%s in %s without the content of a job cannot be replayed",
+			show.Counted(r.Empty, "letter", "letters"), r.DeadLetters)
+	}
+	if s.JSON {
+		return errors.Join(s.Value(r), err)
+	}
+	return errors.Join(s.Line("%s sent back to %s", show.Counted(r.Replayed, "job", "jobs"), r.Topic), err)
+}
+
+func (q *Replay) prepare(s *ops.Session) (*replay, error) {
+	c, err := connect(s)
+	if err != nil {
+		return nil, err
+	}
+	found, err := c.find([]string{q.Topic})
+	if err != nil {
+		return nil, err
+	}
+	queue, member := kafkaconfig.QueueOf(found[q.Topic]), q.Group
+	if member == "" && len(queue.Groups) == 1 {
+		member = queue.Groups[0]
+	}
+	if !queue.Serves(member) {
+		return nil, ops.Misuse("--group must be one of the groups of %s: %s", q.Topic,
+			show.Text(strings.Join(queue.Groups, ", ")))
+	}
+	configs, err := c.describe(group(member))
+	letters := configs[kafkaconfig.ShareDeadLetters]
+	if err != nil || letters == "" {
+		return nil, cmp.Or(err, group(member).failed(errors.New("it has no dead-letter topic")))
+	}
+	ofLetters, err := c.describe(topic(letters))
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(kafkaconfig.Elements(ofLetters[kafkaconfig.CleanupPolicy]), kafkaconfig.PolicyDelete) {
+		return nil, topic(letters).failed(errors.New("replayed letters cannot be deleted under its cleanup.policy"))
+	}
+	r := &replay{Rules: rulesOf(q.Topic, member, queue, letters), cluster: c, hasOthers: len(queue.Groups) > 1}
+	limits := map[string]map[string]string{q.Topic: found[q.Topic], letters: ofLetters}
+	r.producer, err = s.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
+		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 {
+			limit, _ := strconv.ParseInt(limits[topic][kafkaconfig.MaxMessageBytes], 10, 32) // Brokers check it.
+			return int32(min(limit, maxBatchBytes))
+		}))
+	return r, err
+}
+
+// maxBatchBytes stays below the client's limit for a request.
+const maxBatchBytes = 90 << 20
+
+// partition replays the letters between two offsets. A first pass finds the last one of the queue.
+func (r *replay) partition(index int32, start, end int64) error {
+	last := int64(-1)
+	err := r.read(index, start, end, func(letters []*kgo.Record) error {
+		for _, letter := range letters {
+			if one, isOwn := r.jobOf(letter); one != nil {
+				last = letter.Offset
+			} else if isOwn {
+				r.Empty++
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.read(index, start, last+1, func(letters []*kgo.Record) error { return r.move(index, letters) })
+}
+
+// move sends the jobs of consecutive letters back, and then deletes the letters.
+func (r *replay) move(index int32, letters []*kgo.Record) error {
+	var records []*kgo.Record
+	var replayed int64
+	for _, letter := range letters {
+		if one, _ := r.jobOf(letter); one != nil {
+			records, replayed = append(records, one), replayed+1
+		} else if !letter.Attrs.IsControl() {
+			records = append(records, &kgo.Record{
+				Topic: r.DeadLetters, Partition: index, Timestamp: letter.Timestamp,
+				Key: letter.Key, Value: letter.Value, Headers: letter.Headers,
+			})
+		}
+	}
+	if err := r.producer.ProduceSync(r.Context, records...).FirstErr(); err != nil {
+		return err
+	}
+	r.Replayed += replayed
+	var offsets kadm.Offsets
+	offsets.AddOffset(r.DeadLetters, index, letters[len(letters)-1].Offset+1, -1)
+	answers, err := r.admin.DeleteRecords(r.Context, offsets)
+	return topic(r.DeadLetters).failed(cmp.Or(err, answers.Error()))
+}
+
+// read calls visit with the records of a dead-letter partition between two offsets, a fetch at a time.
+func (r *replay) read(index int32, from, end int64, visit func([]*kgo.Record) error) error {
+	if from >= end {
+		return nil
+	}
+	at := map[string]map[int32]kgo.Offset{r.DeadLetters: {index: kgo.NewOffset().At(from)}}
+	consumer, err := r.Client(kgo.ConsumePartitions(at), kgo.KeepControlRecords(),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()))
+	if err != nil {
+		return err
+	}
+	defer consumer.PurgeTopicsFromConsuming(r.DeadLetters)
+	for from < end {
+		fetches := consumer.PollFetches(r.Context)
+		if err := fetches.Err(); err != nil {
+			return topic(r.DeadLetters).failed(err)
+		}
+		letters := fetches.Records()
+		if len(letters) > 0 {
+			from = letters[len(letters)-1].Offset + 1
+		}
+		letters = slices.DeleteFunc(letters, func(letter *kgo.Record) bool { return letter.Offset >= end })
+		if len(letters) == 0 {
+			continue
+		}
+		if err := visit(letters); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// jobOf returns the job in a letter, or nil if it has none, or is from another queue or group. The job is due
+// at once, and begins with its first delivery.
+func (r *replay) jobOf(letter *kgo.Record) (one *kgo.Record, isOwn bool) {
+	one, origin := &kgo.Record{Topic: r.Topic, Key: letter.Key, Value: letter.Value}, map[string]string{}
+	for _, h := range letter.Headers {
+		if strings.HasPrefix(h.Key, job.LetterPrefix) {
+			origin[h.Key] = string(h.Value)
+		} else if h.Key != job.DeliverAt && h.Key != job.DeliverTo {
+			one.Headers = append(one.Headers, h)
+		}
+	}
+	index, err := strconv.ParseInt(origin[job.LetterPartition], 10, 32)
+	isOwn = err == nil && origin[job.LetterTopic] == r.Topic && origin[job.LetterGroup] == r.Group
+	if !isOwn || letter.Key == nil && letter.Value == nil && len(letter.Headers) == len(origin) {
+		return nil, isOwn
+	}
+	if one.Partition = int32(index); r.hasOthers {
+		one.Headers = append(one.Headers, kgo.RecordHeader{Key: job.DeliverTo, Value: []byte(r.Group)})
+	}
+	return one, true
+}
