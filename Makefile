@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-goals bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster capacity bench-console bench-registry bench-mirror avro frames overload mirror-seeds space-seeds mistakes manual verify-status restarts \
+        bench-cluster capacity bench-console bench-registry bench-mirror avro frames overload mirror-seeds space-seeds queue-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos model chaos-programs haul short-haul
 
 # All tests but those of `make race` are built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -89,7 +89,10 @@ race-packages:
 race-mixed:
 	@$(RUNNER) test race-mixed -race -short -timeout 30m -run '^TestConcurrent' -- $(call marked,//test:race TestConcurrent)
 race-chaos:
-	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/seeded/chaos)
+	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/seeded/chaos ./tests/seeded/queues)
+
+queue-seeds: ## judge a work queue by the model of its rules, under faults with 1,000 seeds
+	@CHRONIKTEST_SEEDS=1-1000 $(RUNNER) test queue-seeds -tags synctests $(LOW_PRIORITY) -- $(call among,./tests/seeded/queues)
 
 faults: ## run `processes` and `seeds` side by side
 	@$(MAKE) -j 2 -k processes seeds

@@ -51,7 +51,8 @@ ci-seeds:
 # Crashes of every kind of actor, which have found files that were released twice, and a sample of the hangs,
 # lost messages, failed disks and broken links. Then the chaos kit, on the example's programs with and without mistakes.
 ci-chaos:
-	@CHRONIKTEST_SEEDS=1-2 $(RUNNER) test chaos -short -timeout 30m -tags synctests -- ./tests/seeded/chaos ./examples/mistakes
+	@CHRONIKTEST_SEEDS=1-2 $(RUNNER) test chaos -short -timeout 30m -tags synctests -- ./tests/seeded/chaos ./tests/seeded/queues \
+	  ./examples/mistakes
 
 # The mailboxes, the peer links and the WAL, which share memory between goroutines.
 ci-race:

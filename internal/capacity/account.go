@@ -107,6 +107,11 @@ func (a *Account) IsOverdrawn() bool {
 	return a != nil && a.total.Load()-a.memory > a.memory/growthPart/2
 }
 
+// IsFuller reports whether more than a part of the memory, between 0 and 1, is in use. It takes no lock.
+func (a *Account) IsFuller(part float64) bool {
+	return a != nil && float64(a.total.Load()) > part*float64(a.memory)
+}
+
 func (a *Account) hasRoom(r Resource, user string, bytes int64) bool {
 	u := &a.usages[r]
 	reserved := u.Bytes

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -139,7 +140,7 @@ func TestATopicIsDeletedUnderAGroup(t *testing.T) {
 }
 
 // TestDeadLetters: what a consumer rejects, and what has had its last attempt, is in the dead-letter topic before it
-// is final; a topic that is missing, full or does not allow it holds nobody up.
+// is final; a topic that is missing, full or does not allow it keeps the record unfinished until it is unset.
 func TestDeadLetters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
@@ -179,6 +180,12 @@ func TestDeadLetters(t *testing.T) {
 			s.Append("jobs", 0, "bad")
 			one.fetch(one.ask("jobs", long))
 			one.fetch(says(one.ask("jobs", 0), "jobs", offset, offset, 3))
+			if time.Sleep(time.Minute); s.ShareState("workers", "jobs", 0).Start != protocol.Offset(offset) {
+				t.Fatalf("the record is archived without its letter in %s", topic)
+			}
+			configs["errors.deadletterqueue.topic.name"] = ""
+			s.ConfigureGroup("workers", configs)
+			time.Sleep(15 * time.Second)
 			offset++
 			passed(protocol.Offset(offset))
 		}

@@ -24,9 +24,13 @@ type model struct {
 func (m *model) batches() []Batch {
 	var all []Batch
 	for at, one := range m.known {
-		if one != nil {
-			b := Batch{protocol.Offset(at), protocol.Offset(at), one.State, one.Deliveries}
-			all = join(all, b)
+		if one == nil {
+			continue
+		}
+		if n := len(all) - 1; n >= 0 && all[n] == (Batch{all[n].First, protocol.Offset(at - 1), one.State, one.Deliveries}) {
+			all[n].Last++
+		} else {
+			all = append(all, Batch{protocol.Offset(at), protocol.Offset(at), one.State, one.Deliveries})
 		}
 	}
 	return all
@@ -131,9 +135,8 @@ func TestTablesAgreeWithASimpleModel(t *testing.T) {
 				if !reflect.DeepEqual(got, want) {
 					t.Fatalf("seed %d: got %+v of %s, want %+v", seed, got, name, want)
 				}
-				if rng.IntN(2) == 0 {
-					table.groups[name].seen = false // as if nobody had read it, so that it changes in place
-					reads = nil
+				if progress, _ := table.Progress(name); progress.Complete != want.Complete() {
+					t.Fatalf("seed %d: got %+v of %s, want %d complete", seed, progress, name, want.Complete())
 				}
 			}
 			if table.Len() != len(groups) {

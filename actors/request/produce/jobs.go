@@ -2,6 +2,7 @@ package produce
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
@@ -14,7 +15,7 @@ import (
 // maxScheduled is the number of scheduled jobs in a partition from which further ones are refused.
 const maxScheduled = 2_000_000
 
-// checkJobs validates the due times in a batch for a work queue. now is in Unix milliseconds.
+// checkJobs validates the headers in a batch for a work queue. now is in Unix milliseconds.
 func checkJobs(b batch.Batch, replica *partition.Replica, queue *kafkaconfig.Queue, now int64) error {
 	var refused []batch.RecordError
 	var index int32
@@ -24,6 +25,9 @@ func checkJobs(b batch.Batch, replica *partition.Replica, queue *kafkaconfig.Que
 		if due > now+queue.MaxDelay.Milliseconds() {
 			err = fmt.Errorf("the header %s is %s, which is further ahead than %s=%d allows", job.DeliverAt,
 				time.UnixMilli(due).UTC().Format(time.RFC3339), kafkaconfig.QueueMaxDelay, queue.MaxDelay.Milliseconds())
+		}
+		if !slices.ContainsFunc(queue.Groups, func(group string) bool { return job.IsFor(r.Headers, group) }) {
+			err = fmt.Errorf("the header %s names no group of the queue", job.DeliverTo)
 		}
 		if err != nil {
 			refused = append(refused, batch.RecordError{Index: index, Message: err.Error()})
@@ -43,8 +47,8 @@ func checkJobs(b batch.Batch, replica *partition.Replica, queue *kafkaconfig.Que
 	}
 	for _, status := range replica.ShareStatuses {
 		if status.Jobs.Scheduled >= maxScheduled {
-			return protocol.Errorf(protocol.PolicyViolation, "%s has %d scheduled jobs, and takes no more; "+
-				"add partitions", replica.Name(), maxScheduled)
+			return protocol.Errorf(protocol.PolicyViolation, "%s has %d scheduled jobs, and takes no more",
+				replica.Name(), maxScheduled)
 		}
 	}
 	return nil

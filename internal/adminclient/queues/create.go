@@ -101,6 +101,10 @@ func (q *Create) plan(c *cluster) (steps []step, made Rules, err error) {
 		return nil, made, err
 	}
 	wanted, letters := q.topicConfigs(has, isNew), cmp.Or(q.DeadLetters, ofGroup[kafkaconfig.ShareDeadLetters])
+	if before := ofGroup[kafkaconfig.ShareDeadLetters]; before != "" && before != letters {
+		return nil, made, ops.Misuse("group %s has the dead-letter topic %s for all its queues; group config "+
+			"changes that", show.Text(q.Group), show.Text(before))
+	}
 	if letters == "" {
 		if letters = deadLetterPrefix + q.Topic; wanted[kafkaconfig.QueueGroups] != q.Group {
 			letters += "." + q.Group // Each group of the queue has its own dead letters.

@@ -10,11 +10,13 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/protocol/job"
 )
 
@@ -32,11 +34,13 @@ type Replay struct {
 type replay struct {
 	Rules
 	Replayed int64 `json:"replayed"`
-	Empty    int64 `json:"without_content"` // letters that stay, because they have no job to send back
+	Kept     int64 `json:"kept"` // letters that stay, because they have no job, or one that is too large
 
 	*cluster  `json:"-"`
+	maxBytes  map[string]int32 // of a batch, for both topics
 	producer  *kgo.Client
-	hasOthers bool // The queue has other groups, which must not get the jobs again.
+	alone     *kgo.Client // for a record that fits into its topic only if it is compressed
+	hasOthers bool        // The queue has other groups, which must not get the jobs again.
 }
 
 // Run replays the letters that are there when it begins.
@@ -54,9 +58,9 @@ func (q *Replay) Run(s *ops.Session) error {
 	if err != nil {
 		err = fmt.Errorf("the other letters stay in %s, and a repeated command may send some twice: %w",
 			r.DeadLetters, err)
-	} else if r.Empty > 0 {
-		err = fmt.Errorf("%s in %s without the content of a job cannot be replayed",
-			show.Counted(r.Empty, "letter", "letters"), r.DeadLetters)
+	} else if r.Kept > 0 {
+		err = fmt.Errorf("%s in %s cannot be replayed, without the content of a job or too large for the queue",
+			show.Counted(r.Kept, "letter", "letters"), r.DeadLetters)
 	}
 	if s.JSON {
 		return errors.Join(s.Value(r), err)
@@ -94,13 +98,20 @@ func (q *Replay) prepare(s *ops.Session) (*replay, error) {
 		return nil, topic(letters).failed(errors.New("replayed letters cannot be deleted under its cleanup.policy"))
 	}
 	r := &replay{Rules: rulesOf(q.Topic, member, queue, letters), cluster: c, hasOthers: len(queue.Groups) > 1}
-	limits := map[string]map[string]string{q.Topic: found[q.Topic], letters: ofLetters}
-	r.producer, err = s.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
-		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 {
-			limit, _ := strconv.ParseInt(limits[topic][kafkaconfig.MaxMessageBytes], 10, 32) // Brokers check it.
-			return int32(min(limit, maxBatchBytes))
-		}))
+	r.maxBytes = map[string]int32{q.Topic: maxBytesOf(found[q.Topic]), letters: maxBytesOf(ofLetters)}
+	manual := kgo.RecordPartitioner(kgo.ManualPartitioner())
+	r.producer, err = s.Client(manual, kgo.ProducerLinger(0),
+		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 { return r.maxBytes[topic] }))
+	if err == nil {
+		r.alone, err = s.Client(manual, kgo.ProducerBatchMaxBytes(maxBatchBytes),
+			kgo.ProducerBatchCompression(kgo.ZstdCompression()))
+	}
 	return r, err
+}
+
+func maxBytesOf(configs map[string]string) int32 {
+	limit, _ := strconv.ParseInt(configs[kafkaconfig.MaxMessageBytes], 10, 32) // Brokers check it.
+	return int32(min(limit, maxBatchBytes))
 }
 
 // maxBatchBytes stays below the client's limit for a request.
@@ -114,7 +125,7 @@ func (r *replay) partition(index int32, start, end int64) error {
 			if one, isOwn := r.jobOf(letter); one != nil {
 				last = letter.Offset
 			} else if isOwn {
-				r.Empty++
+				r.Kept++
 			}
 		}
 		return nil
@@ -122,29 +133,70 @@ func (r *replay) partition(index int32, start, end int64) error {
 	if err != nil {
 		return err
 	}
+	if last >= 0 { // A user who may not delete the letters must learn that before a job is sent.
+		if err := r.deleteBelow(index, start); err != nil {
+			return err
+		}
+	}
 	return r.read(index, start, last+1, func(letters []*kgo.Record) error { return r.move(index, letters) })
 }
 
 // move sends the jobs of consecutive letters back, and then deletes the letters.
 func (r *replay) move(index int32, letters []*kgo.Record) error {
-	var records []*kgo.Record
-	var replayed int64
+	var waiting []*kgo.Record
 	for _, letter := range letters {
-		if one, _ := r.jobOf(letter); one != nil {
-			records, replayed = append(records, one), replayed+1
-		} else if !letter.Attrs.IsControl() {
-			records = append(records, &kgo.Record{
-				Topic: r.DeadLetters, Partition: index, Timestamp: letter.Timestamp,
-				Key: letter.Key, Value: letter.Value, Headers: letter.Headers,
-			})
+		if letter.Attrs.IsControl() {
+			continue
+		}
+		kept := &kgo.Record{
+			Topic: r.DeadLetters, Partition: index, Timestamp: letter.Timestamp,
+			Key: letter.Key, Value: letter.Value, Headers: letter.Headers,
+		}
+		one, _ := r.jobOf(letter)
+		if one = cmp.Or(one, kept); r.fits(one) {
+			waiting = append(waiting, one)
+			continue
+		}
+		if err := r.send(r.producer, waiting...); err != nil {
+			return err
+		}
+		waiting = nil
+		err := r.send(r.alone, one)
+		if errors.Is(err, kerr.MessageTooLarge) && one != kept {
+			r.Kept, err = r.Kept+1, r.send(r.alone, kept)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	if err := r.producer.ProduceSync(r.Context, records...).FirstErr(); err != nil {
+	if err := r.send(r.producer, waiting...); err != nil {
 		return err
 	}
-	r.Replayed += replayed
+	return r.deleteBelow(index, letters[len(letters)-1].Offset+1)
+}
+
+// fits reports whether a record fits into a batch of its topic without compression.
+func (r *replay) fits(record *kgo.Record) bool {
+	sized := batch.Record{Key: record.Key, Value: record.Value}
+	for _, h := range record.Headers {
+		sized.Headers = append(sized.Headers, batch.RecordHeader(h))
+	}
+	return 2*batch.HeaderSize+sized.MaxSize() <= int(r.maxBytes[record.Topic])
+}
+
+func (r *replay) send(producer *kgo.Client, records ...*kgo.Record) error {
+	results := producer.ProduceSync(r.Context, records...)
+	for _, result := range results {
+		if result.Err == nil && result.Record.Topic == r.Topic {
+			r.Replayed++
+		}
+	}
+	return results.FirstErr()
+}
+
+func (r *replay) deleteBelow(index int32, offset int64) error {
 	var offsets kadm.Offsets
-	offsets.AddOffset(r.DeadLetters, index, letters[len(letters)-1].Offset+1, -1)
+	offsets.AddOffset(r.DeadLetters, index, offset, -1)
 	answers, err := r.admin.DeleteRecords(r.Context, offsets)
 	return topic(r.DeadLetters).failed(cmp.Or(err, answers.Error()))
 }

@@ -59,6 +59,7 @@ var targets = []target{
 	{name: "model", lane: computing, paths: "tests/model tests/install.sh raftactor/group tests/seeded/sim"},
 	{name: "mirror-seeds", lane: computing, byPackage: true, paths: "tests/seeded/sim tests/seeded/restore"},
 	{name: "space-seeds", lane: computing, byPackage: true, paths: "tests/seeded/sim"},
+	{name: "queue-seeds", lane: computing, byPackage: true, paths: "tests/seeded/queues"},
 
 	{name: "measure", lane: alone, paths: "tests/bench tests/cluster tests/process/cluster" +
 		" tests/process/hostile"},

@@ -93,6 +93,10 @@ func TestBadDueTimesAreRefusedByQueuesOnly(t *testing.T) {
 			}
 			s.produce(&kgo.Record{Topic: "plain", Headers: headers})
 		}
+		astray := &kgo.Record{Topic: "jobs", Headers: []kgo.RecordHeader{{Key: job.DeliverTo, Value: []byte("nobody")}}}
+		if err := s.client.ProduceSync(s.t.Context(), astray).FirstErr(); !errors.Is(err, kerr.InvalidRecord) {
+			s.t.Errorf("a job for no group: got %v, want INVALID_RECORD", err)
+		}
 		s.counts(0, 0, 0, 0)
 	})
 }

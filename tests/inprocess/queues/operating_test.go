@@ -3,6 +3,7 @@ package queues
 import (
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/coordinator/shares/queue"
+	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/protocol/job"
 )
 
@@ -148,17 +152,70 @@ func TestReplayMovesTheLettersOfItsQueueAndGroupOnly(t *testing.T) {
 	})
 }
 
-func TestReplayKeepsLettersWithoutContentAndFails(t *testing.T) {
+func TestReplaySendsLargeJobsCompressedAndKeepsWhatItCannotSend(t *testing.T) {
 	inScene(t, "", func(s *scene) {
-		s.run("group config workers errors.deadletterqueue.copy.record.enable=false")
-		s.add("bad")
-		w := s.worker("workers", "w")
-		w.gets("bad")
-		w.ack(kgo.AckReject, "bad")
-		s.counts(0, 0, 0, 1)
-		s.refuses("queue replay jobs", "without the content")
-		s.counts(0, 0, 0, 1)
+		s.run("group config workers errors.deadletterqueue.copy.record.enable=false") // A queue copies anyway.
+		large, dense := newJob("large", 0), newJob("dense", 0)
+		large.Key, dense.Key = make([]byte, 3<<20), make([]byte, 500_000)
+		_, _ = rand.NewChaCha8([32]byte{}).Read(dense.Key)
+		roomy, w := s.Client(s.t, kgo.ProducerBatchMaxBytes(4<<20)), s.worker("workers", "w")
+		for _, one := range []*kgo.Record{large, dense, newJob("small", 0)} {
+			s.must(roomy.ProduceSync(s.t.Context(), one).FirstErr())
+			w.gets(string(one.Value))
+			w.ack(kgo.AckReject, string(one.Value))
+			time.Sleep(time.Second)
+		}
+		s.produce(&kgo.Record{Topic: "dlq.jobs", Headers: []kgo.RecordHeader{
+			{Key: job.LetterTopic, Value: []byte("jobs")}, {Key: job.LetterGroup, Value: []byte("workers")},
+			{Key: job.LetterPartition, Value: []byte("0")},
+		}})
+		s.run("topic set jobs max.message.bytes=100000")
+		for range 2 {
+			s.refuses("queue replay jobs", "2 letters in dlq.jobs cannot be replayed")
+			s.counts(2, 0, 0, 2)
+		}
 	})
+}
+
+func TestTransactionsBehindAScheduledJobLeaveNoLag(t *testing.T) {
+	inScene(t, "", func(s *scene) {
+		s.produce(newJob("far", time.Hour))
+		producer, w := s.Client(s.t, kgo.TransactionalID("t")), s.worker("workers", "w")
+		for range 20 {
+			s.must(producer.BeginTransaction(), producer.ProduceSync(s.t.Context(), newJob("job", 0)).FirstErr(),
+				producer.EndTransaction(s.t.Context(), kgo.TryCommit))
+			w.gets("job")
+			w.ack(kgo.AckAccept, "job")
+		}
+		described, err := kadm.NewClient(s.client).DescribeShareGroupOffsets(s.t.Context(), "workers")
+		if s.must(err); described["workers"].Offsets["jobs"][0].Lag != 2 {
+			s.t.Fatalf("got %+v, want a lag of the scheduled job and the last marker", described)
+		}
+	})
+}
+
+func TestBacklogsLeaveMemoryForTheirWorkers(t *testing.T) {
+	inScene(t, "", func(s *scene) {
+		for i := range 7 {
+			s.run("queue create jobs --group other" + strconv.Itoa(i))
+		}
+		for range 10 {
+			s.add(strings.Fields(strings.Repeat("job ", 10_000))...)
+		}
+		time.Sleep(5 * time.Second)
+		if got := len(s.worker("workers", "w").fetch(time.Second)); got != 500 {
+			s.t.Fatalf("got %d jobs", got)
+		}
+		var counted int64
+		for _, q := range s.shown() {
+			if counted += *q.Ready; *q.Ready+*q.Running+*q.Unread != 100_000 {
+				s.t.Errorf("got %d ready and %d unread jobs of %s", *q.Ready, *q.Unread, q.Group)
+			}
+		}
+		if counted*queue.JobBytes > 40<<20 {
+			s.t.Errorf("the indexes have %d jobs", counted)
+		}
+	}, chroniktest.Configure(func(c *config.Config) { c.Limits.StateMemory = 48 << 20 }))
 }
 
 func TestCreateKeepsProgressAndOmittedFlagsWhenItIsRepeated(t *testing.T) {
@@ -172,6 +229,9 @@ func TestCreateKeepsProgressAndOmittedFlagsWhenItIsRepeated(t *testing.T) {
 		w.ack(kgo.AckAccept, "done")
 		s.run("queue create jobs --group workers")
 		s.counts(0, 1, 0, 0)
+		if got := strings.Fields(s.run("queue show")); strings.Join(got[8:16], " ") != "jobs workers by key 0 1 0 0" {
+			s.t.Fatalf("got %q", got)
+		}
 		if got := s.shown()[0]; !got.Ordered || got.BackoffMillis != 3000 || got.DeadLetters != "dlq.jobs" || *got.OldestSeconds < 2 {
 			s.t.Fatalf("got %+v", got)
 		}
@@ -186,14 +246,15 @@ func TestMistakesAreRefusedAndChangeNothing(t *testing.T) {
 	inScene(t, "", func(s *scene) {
 		before := s.run("topic list")
 		for line, cause := range map[string]string{
-			"queue create a/b --group g":                      "a/b",
-			"queue create mails --group g,h":                  "without a comma",
-			"queue create mails --group g --backoff 5":        "no length of time",
-			"queue create mails --group g --dead-letters bin": "must begin with",
-			"queue create jobs --group g --partitions 3":      "exists with 1 partition",
-			"queue show dlq.jobs":                             "there is no queue",
-			"queue replay mails":                              "there is no queue",
-			"topic set dlq.jobs queue.ordered=true":           "needs queue.groups",
+			"queue create a/b --group g":                                  "a/b",
+			"queue create mails --group g,h":                              "without a comma",
+			"queue create mails --group g --backoff 5":                    "no length of time",
+			"queue create mails --group g --dead-letters bin":             "must begin with",
+			"queue create jobs --group g --partitions 3":                  "exists with 1 partition",
+			"queue create mails --group workers --dead-letters dlq.mails": "for all its queues",
+			"queue show dlq.jobs":                                         "there is no queue",
+			"queue replay mails":                                          "there is no queue",
+			"topic set dlq.jobs queue.ordered=true":                       "needs queue.groups",
 		} {
 			s.refuses(line, cause)
 		}

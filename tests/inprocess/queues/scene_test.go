@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -31,12 +32,15 @@ type scene struct {
 	client *kgo.Client
 }
 
+// httpAddress is on the network in memory.
 const httpAddress = "127.0.0.1:10001"
 
 func inScene(t *testing.T, flags string, test func(*scene), options ...chroniktest.Option) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		options = append(options, chroniktest.Configure(func(c *config.Config) { c.Bind.Metrics = httpAddress }))
+		if len(options) == 0 {
+			options = append(options, chroniktest.Configure(func(c *config.Config) { c.Bind.Metrics = httpAddress }))
+		}
 		s := &scene{Broker: chroniktest.Start(t, options...), t: t}
 		s.client = s.Client(t, kgo.ProducerLinger(10*time.Millisecond))
 		s.run("queue create jobs --group workers --partitions 1 " + flags)
@@ -83,20 +87,16 @@ func (s *scene) refuses(line, cause string) {
 	}
 }
 
-// counts checks the row of the group workers in queue show.
+// counts checks what queue show has for the group workers.
 func (s *scene) counts(ready, running, waiting, dead int) {
 	s.t.Helper()
 	time.Sleep(2 * time.Second)
-	want := fmt.Sprint(ready, running, waiting, dead)
-	for line := range strings.Lines(strings.ReplaceAll(s.run("queue show jobs"), "by key", "key")) {
-		if words := strings.Fields(strings.ReplaceAll(line, ",", "")); words[1] == "workers" {
-			if got := strings.Join(words[3:7], " "); got != want {
-				s.t.Fatalf("got %s jobs that are ready, running, waiting and dead, want %s", got, want)
-			}
-			return
-		}
+	all := s.shown()
+	q := all[slices.IndexFunc(all, func(q queues.Queue) bool { return q.Group == "workers" })]
+	got, want := fmt.Sprint(*q.Ready, *q.Running, *q.Waiting, *q.Dead), fmt.Sprint(ready, running, waiting, dead)
+	if got != want {
+		s.t.Fatalf("got %s jobs that are ready, running, waiting and dead, want %s", got, want)
 	}
-	s.t.Fatal("queue show has no row for the group")
 }
 
 func (s *scene) shown() (all []queues.Queue) {
@@ -115,10 +115,7 @@ func (s *scene) shown() (all []queues.Queue) {
 func (s *scene) get(path string) string {
 	s.t.Helper()
 	client := &http.Client{Transport: &http.Transport{DialContext: s.Dial, DisableKeepAlives: true}}
-	host, _, _ := strings.Cut(s.Addrs()[0], ":")
-	_, port, _ := strings.Cut(httpAddress, ":")
-	request, _ := http.NewRequestWithContext(s.t.Context(), http.MethodGet, "http://"+host+":"+port+path, nil)
-	request.Host = httpAddress
+	request, _ := http.NewRequestWithContext(s.t.Context(), http.MethodGet, "http://"+httpAddress+path, nil)
 	response, err := client.Do(request)
 	s.must(err)
 	defer response.Body.Close()
@@ -130,7 +127,7 @@ func (s *scene) get(path string) string {
 func (s *scene) wantProblem(text string, wanted bool) {
 	s.t.Helper()
 	time.Sleep(15 * time.Second)
-	if status := s.get("/v1/status"); strings.Contains(status, text) != wanted {
+	if status := s.get("/admin/status"); strings.Contains(status, text) != wanted {
 		s.t.Fatalf("want %q in the status: %v; got %s", text, wanted, status)
 	}
 }
@@ -175,7 +172,7 @@ type worker struct {
 }
 
 func (s *scene) worker(group, name string) *worker {
-	client := s.Client(s.t)
+	client := s.Client(s.t, kgo.ConnIdleTimeout(15*time.Minute))
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: new("jobs")}}
 	response, err := request.RequestWith(s.t.Context(), client)

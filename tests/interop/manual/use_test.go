@@ -25,7 +25,8 @@ func TestQueues(t *testing.T) {
 	worker.signal(syscall.SIGINT)
 	b.await("the worker's end", worker.ended)
 	b.expect(work, readFile(worker.stdout))
-	b.follow(b.recipe("../use/queues.md", "See what is left"))
+	b.follow(b.recipe("../use/queues.md", "Schedule a job"))
+	b.follow(b.recipe("../use/queues.md", "Count and replay"))
 }
 
 func TestSchemas(t *testing.T) {

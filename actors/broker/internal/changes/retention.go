@@ -149,6 +149,7 @@ func (c *Changer) Expiring(ctx context.Context, limit admin.Retention) admin.Exp
 				for awaitRemoteFetch(fetches, err) {
 					records, err = recordsBeyond(view, limit, now)
 				}
+				records = min(records, int64(max(0, replica.FirstUnfinishedJob()-view.Start())))
 				// The records of a segment that alone exceeds the size go when more are written, in unknown numbers.
 				tooLarge := records == 0 && limit.Bytes >= 0 && view.Size() > limit.Bytes
 				found.Partitions = append(found.Partitions, admin.ExpiringPartition{

@@ -216,7 +216,7 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	replica := a.options.Replicas.LookupID(topic.ID, index)
 	leader := a.options.Leaders.Newest(kept.Group, replica, a.options.Node)
 	maxBytes := partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes
-	records, err := one.nextBatch(c.Now(), settings.Copy, maxBytes)
+	records, err := one.nextBatch(c.Now(), settings.Copy || one.NeedsContent, maxBytes)
 	if err == nil {
 		one.failedReads = 0
 	} else if one.failedReads++; one.failedReads >= maxAttempts && !one.Source.AwaitsRepair() && !one.NeedsContent {

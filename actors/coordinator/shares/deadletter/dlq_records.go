@@ -79,7 +79,8 @@ func (j *job) dlqRecord(offset protocol.Offset, content batch.Record, now time.T
 	}
 	record := batch.Record{Timestamp: now.UnixMilli(), Key: content.Key, Value: content.Value}
 	for _, h := range content.Headers {
-		if !strings.HasPrefix(h.Key, jobs.LetterPrefix) { // The source may itself be a DLQ record.
+		// The source may itself be a DLQ record, and the dead-letter topic may be a queue of another group.
+		if !strings.HasPrefix(h.Key, jobs.LetterPrefix) && h.Key != jobs.DeliverTo {
 			record.Headers = append(record.Headers, h)
 		}
 	}
@@ -121,7 +122,7 @@ func (j *job) read(last protocol.Offset, maxBytes, maxRecord int,
 		if data, next = rest, b.NextOffset(); b.IsControl() {
 			continue
 		}
-		_ = b.Read(maxRecord, func(r *batch.Record) bool { // a broken batch has no contents
+		err = b.Read(maxRecord, func(r *batch.Record) bool {
 			if r.Omitted > 0 && r.Offset >= j.next && r.Offset <= last && j.NeedsContent {
 				full, last = true, r.Offset-1
 				return false
@@ -138,6 +139,9 @@ func (j *job) read(last protocol.Offset, maxBytes, maxRecord int,
 			}
 			return true
 		})
+		if err != nil && j.NeedsContent { // Otherwise a broken batch has no contents.
+			return nil, last, err
+		}
 	}
 	if last < j.next {
 		return nil, last, errTooLarge

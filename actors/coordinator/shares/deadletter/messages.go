@@ -20,7 +20,7 @@ type Send struct {
 	Rejected    bool // true: a consumer rejected the records; false: they reached the delivery limit
 	// Causes replace the usual message for the offsets that they cover.
 	Causes []window.Acknowledgement
-	// NeedsContent rules out a dead letter without the record's content, if the group copies that.
+	// NeedsContent rules out a dead letter without the record's content, whatever the group's configs say.
 	NeedsContent bool
 	ReplyTo      kit.Address
 }

@@ -29,7 +29,8 @@ type Job struct {
 
 type entry struct {
 	offset     protocol.Offset
-	order      int64 // the later of due time and append time
+	from       protocol.Offset // the offset after the job that was added before
+	order      int64           // the later of due time and append time
 	key        uint64
 	next       *entry // of the same key
 	deliveries int16
@@ -42,12 +43,13 @@ type Index struct {
 	// Backoff gives the wait of a released job, before the jitter. It may be changed at any time.
 	Backoff backoff.Policy
 
-	end      protocol.Offset
-	appended int64             // the latest append time so far, so that append times never fall
-	byOffset fifo              // all jobs
-	due      fifo              // those that are not scheduled, in the order in which they became due
-	tails    map[uint64]*entry // the last due job of each key
-	dying    []Job
+	end       protocol.Offset
+	afterLast protocol.Offset   // the offset after the last job that was added
+	appended  int64             // the latest append time so far, so that append times never fall
+	byOffset  fifo              // all jobs
+	due       fifo              // those that are not scheduled, in the order in which they became due
+	tails     map[uint64]*entry // the last due job of each key
+	dying     []Job
 
 	scheduled, ready timeline // by entry.order
 	postponed        timeline // by the end of the wait, on the monotonic clock
@@ -55,7 +57,9 @@ type Index struct {
 }
 
 // New returns an empty Index that begins at an offset.
-func New(start protocol.Offset) *Index { return &Index{end: start, tails: map[uint64]*entry{}} }
+func New(start protocol.Offset) *Index {
+	return &Index{end: start, afterLast: start, tails: map[uint64]*entry{}}
+}
 
 // End returns the offset at which the log has to be read on.
 func (x *Index) End() protocol.Offset { return x.end }
@@ -78,6 +82,7 @@ func (x *Index) Add(j Job, now Now) {
 	e := &entry{
 		offset: j.Offset, order: max(j.Due, x.appended), key: j.Key, deliveries: j.Deliveries, isDying: j.IsDying,
 	}
+	e.from, x.afterLast = x.afterLast, x.end
 	x.byOffset.push(e)
 	// A job that has been delivered was the head of its key, and has to be that again.
 	if j.Due > min(x.appended, now.Wall) && j.Deliveries == 0 && !j.IsDying {
@@ -168,6 +173,12 @@ func (x *Index) Take(most int, aloneFrom int16) (taken []Job) {
 func (x *Index) TakeDying() (dying []Job) {
 	dying, x.dying = x.dying, nil
 	return dying
+}
+
+// CoveredFrom returns where the offsets begin that precede an unfinished job and need no delivery, such as
+// transaction markers. If its final state covers them, the durable ranges of consecutive jobs coalesce.
+func (x *Index) CoveredFrom(offset protocol.Offset) protocol.Offset {
+	return x.byOffset.find(offset).from
 }
 
 // Return undoes Take for a job that was not delivered.

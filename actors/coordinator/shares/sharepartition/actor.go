@@ -57,6 +57,8 @@ type Actor struct {
 	stopping    bool            // the actor stops at the end of this turn
 	startOffset protocol.Offset // initial start offset of a new group, while it is being written
 
+	wasRefused bool // a write has been refused, so only a caller or the lock timer causes the next one
+
 	isr            []int32 // the ISR at the last acquisition
 	pendingChecks  int     // unanswered leadership checks; no records are acquired meanwhile
 	fetchingRemote bool    // the next records are being fetched from remote storage
@@ -318,7 +320,7 @@ func (a *Actor) endTurn(c *kit.Context) {
 	if a.jobs != nil {
 		a.advanceQueue(c)
 	}
-	if a.window.Changed() && len(a.writes) < maxWrites {
+	if a.window.Changed() && len(a.writes) < maxWrites && (!a.wasRefused || len(a.callers) > 0) {
 		a.flush(c)
 	}
 	a.notifyWaiter(c)
@@ -331,7 +333,7 @@ func (a *Actor) endTurn(c *kit.Context) {
 func (a *Actor) publishStatus() {
 	status, problem := partition.ShareStatus{Epoch: a.epoch, Config: a.replica.Config()}, a.deadLetterProblem()
 	if a.jobs != nil {
-		status.Jobs, problem = a.jobs.counted(), cmp.Or(problem, a.jobs.problem)
+		status.Jobs, problem = a.jobs.counted(), cmp.Or(problem, a.jobs.problem, a.jobs.unreadable)
 	}
 	if problem != nil {
 		status.Problem = problem.Error()
@@ -344,6 +346,11 @@ func (a *Actor) publishStatus() {
 // flush proposes all changes since the last write.
 func (a *Actor) flush(c *kit.Context) {
 	write := a.window.NextWrite()
+	for i := range write.Batches {
+		if b := &write.Batches[i]; a.jobs != nil && b.IsComplete() {
+			b.First = a.jobs.CoveredFrom(b.First)
+		}
+	}
 	a.writes = append(a.writes, pendingWrite{number: write.Number, callers: a.callers, causes: a.causes})
 	a.callers, a.causes = nil, nil
 	a.propose(c, uint64(write.Number), partition.WriteShares{
@@ -373,6 +380,7 @@ const lockGranularity = 10 * time.Millisecond
 
 func (a *Actor) onExpired(c *kit.Context) {
 	a.lockTimer.Stop()
+	a.wasRefused = false
 	a.options.Metrics.expired(a.window.Expire(a.deadlineAfter(c, 0), a.settings().Limits))
 }
 
@@ -391,10 +399,7 @@ func (a *Actor) onIdle(c *kit.Context) {
 	a.unwatch(c)
 	a.busy, a.notified = false, 0
 	if a.jobs != nil {
-		clear(a.jobs.workers)
-		for _, one := range a.waiting {
-			a.jobs.workers[one.session] = true
-		}
+		a.jobs.forgetIdle(a.waiting)
 	}
 	a.idleTimer.Set(c, idleInterval, idle{})
 }

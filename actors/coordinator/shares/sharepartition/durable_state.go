@@ -150,6 +150,8 @@ func (a *Actor) onWritten(c *kit.Context, m group.Proposed) {
 		return
 	}
 	a.window.Rollback(write.number)
+	a.wasRefused = true
+	a.lockTimer.Set(c, lockGranularity, expired{})
 }
 
 // reportDropped logs the records that no consumer has finished and no dead-letter queue gets. A consumer

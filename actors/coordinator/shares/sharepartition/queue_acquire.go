@@ -3,6 +3,7 @@ package sharepartition
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -76,6 +77,8 @@ func (a *Actor) postpone(c *kit.Context, offset protocol.Offset, err error) erro
 	pause := readRetry
 	if _, isRemote := errors.AsType[*partitionlog.NotCachedError](err); isRemote {
 		pause, err = remoteRetry, nil
+	} else {
+		a.jobs.unreadable = fmt.Errorf("offset %d cannot be read: %w", offset, err)
 	}
 	a.jobs.Postpone(offset, a.deadlineAfter(c, pause))
 	return err
@@ -130,9 +133,14 @@ func (b *batchCache) get(view *partitionlog.View, offset protocol.Offset) (*batc
 		return nil, err
 	}
 	b.recent, b.bytes = append(b.recent, source), b.bytes+source.Bytes()
-	for len(b.recent) > 1 && (b.bytes > maxCachedBytes || len(b.recent) > maxCachedBatches) {
+	b.shrink(maxCachedBytes)
+	return source, nil
+}
+
+// shrink drops the least recently used batches, except for the last one.
+func (b *batchCache) shrink(maxBytes int) {
+	for len(b.recent) > 1 && (b.bytes > maxBytes || len(b.recent) > maxCachedBatches) {
 		b.bytes -= b.recent[0].Bytes()
 		b.recent = slices.Delete(b.recent, 0, 1)
 	}
-	return source, nil
 }

@@ -30,24 +30,28 @@ const (
 	maxAhead = 100_000
 	// maxJobs bounds the index. Later jobs wait until earlier ones are finished.
 	maxJobs = 4_000_000
+	// An index beyond the group's limit of locks grows only while the node uses less than these parts of its
+	// state memory. Otherwise backlogs could keep out the workers that would drain them.
+	maxMemoryAhead, maxMemory = 0.5, 0.875
 	// readRetry is the pause after a read has failed.
 	readRetry = time.Second
 )
 
 // errIndexFull is the problem of a queue whose workers lack jobs because of maxJobs or the state memory.
-var errIndexFull = errors.New("too many jobs wait, so later ones are held up; " +
-	"add partitions, or raise limits.state_memory")
+var errIndexFull = errors.New("too many jobs wait for the index, so later ones are held up, " +
+	"and scheduled ones can overtake them")
 
 // jobs is the state of a share-partition whose topic is a work queue of its group.
 type jobs struct {
 	*queue.Index
 	isOrdered, isCommitted bool // the configs with which the index was built
 
-	stored    []shares.Batch  // the durable states at the load, from the end of the index on
-	seen      protocol.Offset // the end of the deliverable records at the last turn
-	problem   error           // why the index does not reach that end
-	retryAt   int64           // when to read again after a failure, on the monotonic clock
-	isReading bool            // the next turn reads on
+	stored     []shares.Batch  // the durable states at the load, from the end of the index on
+	seen       protocol.Offset // the end of the deliverable records at the last turn
+	problem    error           // why the index does not reach that end
+	unreadable error           // why a job could not be read since the last idle check
+	retryAt    int64           // when to read again after a failure, on the monotonic clock
+	isReading  bool            // the next turn reads on
 
 	timer   kit.Reminder
 	timerAt int64 // on the monotonic clock
@@ -110,8 +114,9 @@ func (a *Actor) advanceQueue(c *kit.Context) {
 	if a.shouldRead(now) {
 		a.readOn(c, view, now)
 	}
-	// A due job waits for unread jobs, which may precede it in its key. A full index could not get them.
-	admits := !j.isOrdered || j.End() >= view.End() || errors.Is(j.problem, errIndexFull)
+	// A due job waits for unread and uncommitted jobs, which may precede it in its key. A full index could not
+	// get them.
+	admits := !j.isOrdered || j.End() >= a.replica.LogEnd(view) || errors.Is(j.problem, errIndexFull)
 	if admits {
 		j.AdmitDue(now.Wall, now)
 	}
@@ -133,15 +138,19 @@ func (a *Actor) advanceQueue(c *kit.Context) {
 // shouldRead reports whether the index should grow now, and notes if it may not.
 func (a *Actor) shouldRead(now queue.Now) bool {
 	j, counts := a.jobs, a.jobs.Counts()
+	isFuller := func(part float64) bool { return j.Len() >= a.settings().Records && a.options.Account.IsFuller(part) }
 	lacksJobs := counts.Ready == 0 && len(a.waiting) > 0
 	switch {
-	case j.End() >= j.seen, counts.Ready+counts.Blocked >= maxAhead && !lacksJobs:
+	case j.End() >= j.seen:
 		j.problem = nil
 		return false
-	case j.Len() >= maxJobs || j.Len() >= maxAhead && a.options.Account.IsOverdrawn():
+	case j.Len() >= maxJobs || isFuller(maxMemory):
 		if j.problem = nil; counts.Ready == 0 {
 			j.problem = errIndexFull
 		}
+		return false
+	case (counts.Ready+counts.Blocked >= maxAhead || isFuller(maxMemoryAhead)) && !lacksJobs:
+		j.problem = nil
 		return false
 	}
 	return !a.fetchingRemote && now.Monotonic >= j.retryAt
@@ -263,13 +272,24 @@ func (a *Actor) armQueueTimer(c *kit.Context, now queue.Now, admits bool) {
 func (a *Actor) chargeQueue() {
 	const step = 64 << 10
 	j := a.jobs
-	if counts := j.Counts(); counts.Ready+counts.Blocked == 0 {
+	if j.Len() == 0 {
 		j.batches = batchCache{}
+	} else if a.options.Account.IsFuller(maxMemoryAhead) {
+		j.batches.shrink(0)
 	}
 	bytes := int64(j.Len()*queue.JobBytes+j.batches.bytes) / step * step
 	if bytes != j.charged {
 		a.ledger.Add(capacity.ShareSessions, capacity.UserOf(a.options.Group), capacity.Amount{Bytes: bytes - j.charged})
 		j.charged = bytes
+	}
+}
+
+// forgetIdle is the part of the idle check that concerns a queue.
+func (j *jobs) forgetIdle(waiting []waiter) {
+	j.batches, j.unreadable = batchCache{}, nil
+	clear(j.workers)
+	for _, one := range waiting {
+		j.workers[one.session] = true
 	}
 }
 

@@ -167,3 +167,20 @@ func BenchmarkConsumers(b *testing.B) {
 		before = next
 	}
 }
+
+func TestARefusedWriteRepeatsTheEndOfAnArchivingAndTheStart(t *testing.T) {
+	w := OpenSparse(0)
+	w.ResumeArchiving(3, 1, Limits{})
+	w.FinishArchiving(3, 3)
+	w.Rollback(w.NextWrite().Number)
+	again := w.NextWrite()
+	if w.Commit(again.Number); len(again.Batches) != 1 || len(w.TakeSettled()) != 1 {
+		t.Fatalf("got %+v after the refusal, want the archived record", again)
+	}
+	for range 2 {
+		if w.MoveStart(9); !w.Changed() {
+			t.Fatal("the start is not written")
+		}
+		w.Rollback(w.NextWrite().Number)
+	}
+}

@@ -133,11 +133,16 @@ func (w *Window) PendingDLQ(l Limits) []DLQRange {
 }
 
 // Rollback restores the previous state of the records of a rejected write. Their locks keep their deadlines,
-// which may have passed.
+// which may have passed. The end of an archiving moves to the next write instead, since nobody would repeat it.
 func (w *Window) Rollback(number uint16) {
+	w.written = 0
 	for i := range w.runs {
 		r := &w.runs[i]
 		if r.write != number {
+			continue
+		}
+		if r.previous == shares.Archiving {
+			r.write, w.dirty = w.write, true
 			continue
 		}
 		w.count(i, -1)
