@@ -4,6 +4,7 @@
 //	peers    the harness, which starts the systems, runs the scenarios and reports
 //	load     the client, in its own process, so that its CPU time is separate from the broker's
 //	floor    a minimal server that does only a broker's unavoidable work
+//	jobs     the load on a work queue, which the clients of Chronik and NATS share
 //	kafka    the Maven file that pins Apache Kafka
 //	mirror   the benchmarks of a standby
 //	nats     the NATS server and its client, as a separate module

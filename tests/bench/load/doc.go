@@ -45,6 +45,8 @@
 //	load state -broker ADDRS -topic T -for D
 //	    one acknowledgement of a share group after the other, each beside a record for another node
 //	load shares -broker ADDR -topic T -groups G               creates G share groups that nobody uses
+//	load queue -broker ADDRS -topic T -jobs N -workers W [-work D] [-ordered] [-waiting M -lead D]
+//	    franz-go both ways, N jobs through the queue T of the group T; see package jobs
 //	load hold -broker ADDR -connections C                     C idle connections until standard input ends
 //
 // With -ca FILE, the commands that use franz-go and the light client connect with TLS. The program measures

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/tests/bench"
+	"github.com/chronik-go/chronik/tests/bench/jobs"
 )
 
 // task is what the command line asks for.
@@ -35,6 +36,8 @@ type task struct {
 	active, perRequest int // partitions
 
 	retention, segment int // bytes for each partition
+
+	jobs jobs.Load
 }
 
 var commands = map[string]func(task) (any, error){
@@ -62,6 +65,7 @@ var commands = map[string]func(task) (any, error){
 	"probe":    probe,
 	"share":    share,
 	"shares":   shares,
+	"queue":    queue,
 	"state":    state,
 }
 
@@ -101,6 +105,7 @@ func run(args []string) error {
 	flags.IntVar(&t.active, "active", 0, "how many of the first partitions get batches; 0: all")
 	flags.IntVar(&t.perRequest, "per-request", 1, "batches in a request")
 	flags.IntVar(&t.inFlight, "in-flight", 5, "requests that a light producer has in flight")
+	t.jobs.DefineFlags(flags)
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

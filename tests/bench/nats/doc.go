@@ -8,6 +8,8 @@
 //	benchnats small -broker ADDR -topic T -for D          one record of 100 B in flight
 //	benchnats pace -broker ADDRS -topic T -rate R -record BYTES -for D
 //	benchnats first -broker ADDR -topic T                 tries until a first record is acknowledged
+//	benchnats queue -broker ADDR -topic T -jobs N -workers W [-work D] [-waiting M -lead D]
+//	    N jobs through a new work-queue stream; see package jobs
 //
 // Only tests/bench/peers runs it.
 //

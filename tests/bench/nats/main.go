@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/chronik-go/chronik/tests/bench/jobs"
 )
 
 // task holds the flags. Flags of tests/bench/load that do not apply to NATS are accepted and ignored.
@@ -19,10 +21,12 @@ type task struct {
 	record, replicas int
 	rate             float64
 	duration         time.Duration
+	jobs             jobs.Load
 }
 
 var commands = map[string]func(task) (any, error){
 	"create": create, "delete": remove, "flood": flood, "small": small, "pace": pace, "first": first,
+	"queue": queue,
 }
 
 func main() {
@@ -48,6 +52,7 @@ func run(args []string) error {
 		flags.String(ignored, "", "not used")
 	}
 	flags.Bool("spread", false, "not used")
+	t.jobs.DefineFlags(flags)
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

@@ -32,6 +32,7 @@ type sizes struct {
 	replayMiB    int           // data written between the last checkpoint and a crash
 	compactedMiB int           // size of a log before its compaction
 	retainedMiB  int           // retention.bytes of all partitions together in the steady state
+	jobs         int           // that wait in a queue; the backlogs of queues are a part of it
 
 	// The growth scenarios run with these sizes, and with growthFactor times as much.
 	joiningMembers, listedGroups, keys int
@@ -39,14 +40,14 @@ type sizes struct {
 
 var fullSizes = sizes{
 	idleTime: 10 * time.Second, connections: 10_000, partitions: 10_000, groups: 10_000, members: 1000,
-	recoveryMiB: [2]int{1 << 10, 8 << 10}, replayMiB: 160, compactedMiB: 512, retainedMiB: 2000,
+	recoveryMiB: [2]int{1 << 10, 8 << 10}, replayMiB: 160, compactedMiB: 512, retainedMiB: 2000, jobs: 1_000_000,
 	joiningMembers: 300, listedGroups: 1000, keys: 1_000_000, emptyGroups: 100_000, logins: 5000,
 }
 
 // smallSizes (-small) show that the scenarios work. Their figures mean little.
 var smallSizes = sizes{
 	idleTime: time.Second, connections: 1000, partitions: 1000, groups: 1000, members: 200,
-	recoveryMiB: [2]int{8, 64}, replayMiB: 8, compactedMiB: 64, retainedMiB: 256,
+	recoveryMiB: [2]int{8, 64}, replayMiB: 8, compactedMiB: 64, retainedMiB: 256, jobs: 50_000,
 	joiningMembers: 30, listedGroups: 100, keys: 100_000, emptyGroups: 20_000, logins: 200,
 }
 
@@ -55,7 +56,7 @@ var smallSizes = sizes{
 func dedicatedScenarios() []scenario {
 	all := slices.Concat(footprintScenarios(), restartScenarios(), storedScenarios(), coordinatorScenarios(),
 		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios(), stageScenarios(),
-		unsortedScenarios(), []scenario{disksScenario, grownDisksScenario, reconnectScenario})
+		unsortedScenarios(), queueScenarios(), []scenario{disksScenario, grownDisksScenario, reconnectScenario})
 	for i := range all {
 		all[i].on, all[i].cold, all[i].withoutKafka = dedicated, true, true
 	}
@@ -96,7 +97,7 @@ func (b *bench) startNew(ctx context.Context, name string, count int, env ...str
 }
 
 // startTimed starts the nodes, none of which may be running. It returns the milliseconds until each of them
-// has responded to a Metadata request.
+// has responded to a Metadata request, or listens if it is NATS.
 func (s *system) startTimed(ctx context.Context) (float64, error) {
 	begun := time.Now()
 	for _, node := range s.nodes {
@@ -111,6 +112,9 @@ func (s *system) startTimed(ctx context.Context) (float64, error) {
 				return false, nil // The node does not listen yet.
 			}
 			defer conn.Close()
+			if s.isNATS {
+				return true, nil
+			}
 			r := kmsg.NewPtrMetadataRequest()
 			r.Version = 4
 			return true, conn.roundTrip(r, r.ResponseKind())

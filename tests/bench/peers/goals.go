@@ -62,6 +62,11 @@ var goals = append([]goal{
 	{"100,000 empty groups: bytes of heap each", "empty-groups", "heap per group", "", "", 1000},
 	{"100,000 empty groups: % of a core", "empty-groups", "CPU", "", "", 0.5},
 
+	// Order by key, many workers and waiting jobs do not hold up a work queue.
+	{"a queue with 10,000 keys: rate ordered / unordered", "queue-rate", orderedRatio, "", "", 0.5},
+	{"100 workers, 10 ms for a job: rate / the ideal", "queue-workers", idealShare, "", "", 0.8},
+	{"a million jobs wait: ms that a due job is late, p99", "queue-scheduled", "p99", "", "", 100},
+
 	// The cost of writing follows bytes and requests, and not the number of partitions.
 	{"6 partitions: throughput / the floor's", "produce-1k", "throughput", floorName, "", 0.9},
 	{"6 partitions: broker CPU / Kafka's", "produce-1k", "broker CPU", kafkaName, "", 0.5},
