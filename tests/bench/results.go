@@ -58,9 +58,10 @@ type ShareStateResult struct {
 
 // QueueResult is the result of sending jobs through a work queue.
 type QueueResult struct {
-	Rate       float64 `json:"rate"`        // jobs a second after the first tenth, in which the workers join
-	JobSeconds float64 `json:"job_seconds"` // the mean time that a worker took for a job
-	Late       Latency `json:"late"`        // from when a scheduled job was due until a worker had it
+	Rate         float64 `json:"rate"`          // jobs a second after the first tenth of them
+	StartSeconds float64 `json:"start_seconds"` // from the first job until that tenth was finished
+	JobSeconds   float64 `json:"job_seconds"`   // the mean time that a worker took for a job
+	Late         Latency `json:"late"`          // from when a scheduled job was due until a worker had it
 }
 
 // Latency holds the percentiles of a latency distribution, in microseconds.

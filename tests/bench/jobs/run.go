@@ -25,6 +25,7 @@ type run struct {
 	late        []time.Duration
 	finished    int
 	worked      time.Duration // the sum over all jobs
+	first       time.Time     // when the first job was finished
 	tenth, last time.Time     // when a tenth of the jobs was finished, and when the latest one was
 }
 
@@ -62,7 +63,10 @@ func (r *run) do(value []byte) {
 	defer r.mu.Unlock()
 	r.states[number], r.last = finished, time.Now()
 	r.worked += r.last.Sub(begun)
-	if r.finished++; r.finished == r.Jobs/10 {
+	if r.finished++; r.finished == 1 {
+		r.first = r.last
+	}
+	if r.finished == r.Jobs/10 {
 		r.tenth = r.last
 	}
 	if r.finished == r.Jobs {
@@ -94,8 +98,9 @@ func (r *run) await(ctx context.Context) (bench.QueueResult, error) {
 		select {
 		case <-r.done:
 			return bench.QueueResult{
-				Rate:       float64(r.Jobs-r.Jobs/10) / r.last.Sub(r.tenth).Seconds(),
-				JobSeconds: r.worked.Seconds() / float64(r.Jobs), Late: bench.Spread(r.late),
+				Rate:         float64(r.Jobs-r.Jobs/10) / r.last.Sub(r.tenth).Seconds(),
+				StartSeconds: r.tenth.Sub(r.first).Seconds(),
+				JobSeconds:   r.worked.Seconds() / float64(r.Jobs), Late: bench.Spread(r.late),
 			}, context.Cause(ctx)
 		case <-ctx.Done():
 			return bench.QueueResult{}, context.Cause(ctx)

@@ -37,7 +37,7 @@ func queueScenarios() []scenario {
 		about: fmt.Sprintf("%d workers that sleep %v for each job drain a backlog", slowWorkers, slowJobTime),
 		metrics: []metric{
 			{figure: "rate", unit: "jobs/s", higherIsBetter: true}, {figure: idealShare, higherIsBetter: true},
-			{figure: "actual sleep", unit: "ms"},
+			{figure: "first tenth", unit: "s"}, {figure: "actual sleep", unit: "ms"},
 		},
 	}, {
 		name: "queue-scheduled", only: systems, run: onNewNodes(1, queueScheduled), long: true,
@@ -72,7 +72,7 @@ func queueWorkers(ctx context.Context, b *bench, s *system) (figures, error) {
 		"-work", slowJobTime)
 	return figures{
 		"rate": result.Rate, idealShare: result.Rate * slowJobTime.Seconds() / slowWorkers,
-		"actual sleep": result.JobSeconds * 1e3,
+		"first tenth": result.StartSeconds, "actual sleep": result.JobSeconds * 1e3,
 	}, err
 }
 
@@ -80,7 +80,7 @@ func queueScheduled(ctx context.Context, b *bench, s *system) (figures, error) {
 	// The due times are in the jobs, so the time for adding all of them must be allowed for in advance.
 	perJob := 15 * time.Microsecond
 	if s.isNATS {
-		perJob *= 2
+		perJob *= 6
 	}
 	result, err := b.runQueue(ctx, s, false, "-jobs", int(dueRate*b.paced().Seconds()), "-workers", fastWorkers,
 		"-waiting", b.sizes.jobs, "-lead", 2*time.Second+time.Duration(b.sizes.jobs)*perJob)
