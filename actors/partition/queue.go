@@ -15,6 +15,7 @@ type ShareStatus struct {
 	Epoch   protocol.LeaderEpoch // in which the actor runs
 	Config  *Config              // that it has last seen
 	Jobs    admintag.Jobs        // zero unless the topic is a queue of the group
+	Start   protocol.Offset      // of the first of those jobs
 	Problem string               // why records of the group cannot be finished, or ""
 }
 
@@ -40,10 +41,12 @@ func (r *Replica) ShareStatus(group string) *ShareStatus {
 	return nil
 }
 
-// Jobs returns the counts of a group of the queue, and false unless they were made with its present configs.
+// Jobs returns the counts of a group of the queue, and false unless they were made with its present configs
+// and records.
 func (r *Replica) Jobs(group string) (admintag.Jobs, bool) {
 	status, config := r.ShareStatus(group), r.Config()
-	if status == nil || status.Config != config || !config.Queue.Serves(group) {
+	if status == nil || status.Config != config || !config.Queue.Serves(group) ||
+		status.Start < r.View().Start() {
 		return admintag.Jobs{}, false
 	}
 	return status.Jobs, true

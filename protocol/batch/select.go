@@ -20,7 +20,7 @@ type Selector struct {
 func NewSelector(b Batch, maxBytes int) (*Selector, error) {
 	if b.Codec() != NoCompression {
 		w := rewrite{maxBytes: maxBytes, keeps: func(int, protocol.Offset) bool { return true }}
-		plain, err := w.apply(b, nil)
+		plain, err := w.apply(b, make([]byte, 0, min(4*len(b), maxBytes)))
 		if protocol.CodeOf(err) == protocol.MessageTooLarge {
 			return &Selector{source: b}, nil
 		} else if err != nil {
@@ -38,7 +38,8 @@ func NewSelector(b Batch, maxBytes int) (*Selector, error) {
 		if !ok {
 			return nil, protocol.Errorf(protocol.InvalidRecord, "record %d is broken", len(s.deltas))
 		}
-		rest, s.deltas, s.starts = after, append(s.deltas, one.offsetDelta), append(s.starts, int32(len(b)-len(after)))
+		rest, s.deltas = after, append(s.deltas, one.offsetDelta)
+		s.starts = append(s.starts, int32(len(b)-len(rest)))
 	}
 	return s, nil
 }
@@ -48,13 +49,21 @@ func (s *Selector) Covers(offset protocol.Offset) bool {
 	return s.source.BaseOffset() <= offset && offset < s.source.NextOffset()
 }
 
+// Offsets returns the first offset of the batch, and the one after its last.
+func (s *Selector) Offsets() (first, end protocol.Offset) {
+	return s.source.BaseOffset(), s.source.NextOffset()
+}
+
+// IsIndexed reports whether a selection is cheap, because the records are not kept compressed.
+func (s *Selector) IsIndexed() bool { return s.deltas != nil }
+
 // Bytes returns the memory that the Selector holds.
 func (s *Selector) Bytes() int { return cap(s.source) + 4*cap(s.deltas) + 4*cap(s.starts) }
 
 // Append appends a batch with the records at the first n of some ascending offsets, which it must cover. n is
 // as large as the result can be within maxBytes, and at least 1.
 func (s *Selector) Append(to []byte, offsets []protocol.Offset, maxBytes int) (_ []byte, n int, err error) {
-	if s.deltas == nil {
+	if !s.IsIndexed() {
 		w := rewrite{codec: s.source.Codec(), keeps: func(_ int, at protocol.Offset) bool {
 			_, found := slices.BinarySearch(offsets, at)
 			return found

@@ -101,7 +101,7 @@ func (q *Replay) prepare(s *ops.Session) (*replay, error) {
 	r.maxBytes = map[string]int32{q.Topic: maxBytesOf(found[q.Topic]), letters: maxBytesOf(ofLetters)}
 	manual := kgo.RecordPartitioner(kgo.ManualPartitioner())
 	r.producer, err = s.Client(manual, kgo.ProducerLinger(0),
-		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 { return r.maxBytes[topic] }))
+		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 { return max(r.maxBytes[topic], minBatchBytes) }))
 	if err == nil {
 		r.alone, err = s.Client(manual, kgo.ProducerBatchMaxBytes(maxBatchBytes),
 			kgo.ProducerBatchCompression(kgo.ZstdCompression()))
@@ -114,8 +114,8 @@ func maxBytesOf(configs map[string]string) int32 {
 	return int32(min(limit, maxBatchBytes))
 }
 
-// maxBatchBytes stays below the client's limit for a request.
-const maxBatchBytes = 90 << 20
+// The client takes limits for a batch between these.
+const minBatchBytes, maxBatchBytes = 512, 90 << 20
 
 // partition replays the letters between two offsets. A first pass finds the last one of the queue.
 func (r *replay) partition(index int32, start, end int64) error {

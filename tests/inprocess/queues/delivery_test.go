@@ -197,6 +197,22 @@ func TestWorkersShareTheReadyJobsWhateverTheyAskFor(t *testing.T) {
 	})
 }
 
+func TestOnlyAFastWorkerGetsLargerResponses(t *testing.T) {
+	inScene(t, "", func(s *scene) {
+		s.add(strings.Fields(strings.Repeat("job ", 3000))...)
+		for pause, want := range map[time.Duration]int{5 * time.Second: 8, time.Second: 64} {
+			w, got := s.worker("workers", pause.String()), 0
+			for range 5 {
+				time.Sleep(pause)
+				got = len(w.fetch(time.Second))
+			}
+			if got != want {
+				s.t.Errorf("a worker that takes %v for a response gets %d jobs, want %d", pause, got, want)
+			}
+		}
+	})
+}
+
 func TestTheLastDeliveryOfAJobComesAlone(t *testing.T) {
 	inScene(t, "--backoff 0s", func(s *scene) {
 		s.add("poison", "innocent")

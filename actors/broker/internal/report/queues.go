@@ -53,7 +53,7 @@ func (r *Reporter) observeShares() {
 	r.shareAlarms.Store(&alarms)
 }
 
-// startQueues starts the share-partitions of a queue that do not run, or have not seen its latest configs. A
+// startQueues starts the share-partitions of a queue that do not run, or have not seen its latest change. A
 // topic that is being copied is left alone, since its groups work in another cluster.
 func (r *Reporter) startQueues(replica *partition.Replica) {
 	config := replica.Config()
@@ -62,7 +62,7 @@ func (r *Reporter) startQueues(replica *partition.Replica) {
 		return
 	}
 	for _, group := range config.Queue.Groups {
-		if status := replica.ShareStatus(group); status == nil || status.Config != config {
+		if _, isCounted := replica.Jobs(group); !isCounted {
 			r.StartQueue(replica, group)
 		}
 	}

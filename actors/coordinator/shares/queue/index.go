@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"math/bits"
 	"slices"
@@ -28,14 +29,15 @@ type Job struct {
 }
 
 type entry struct {
-	offset     protocol.Offset
-	from       protocol.Offset // the offset after the job that was added before
-	order      int64           // the later of due time and append time
-	key        uint64
-	next       *entry // of the same key
-	deliveries int16
-	isDying    bool
-	isFinished bool
+	offset      protocol.Offset
+	from        protocol.Offset // the offset after the job that was added before
+	order       int64           // the later of due time and append time
+	key         uint64
+	next        *entry // of the same key
+	deliveries  int16
+	isDying     bool
+	isFinished  bool
+	isScheduled bool // it has had to wait for its due time, and has not been taken since
 }
 
 // Index holds the unfinished jobs among the offsets below End.
@@ -51,9 +53,10 @@ type Index struct {
 	tails     map[uint64]*entry // the last due job of each key
 	dying     []Job
 
-	scheduled, ready timeline // by entry.order
-	postponed        timeline // by the end of the wait, on the monotonic clock
-	blocked          int
+	distant, upcoming timeline // the scheduled jobs, before and after NextUpcoming, by entry.order
+	ready             timeline // by entry.order
+	postponed         timeline // by the end of the wait, on the monotonic clock
+	blocked           int
 }
 
 // New returns an empty Index that begins at an offset.
@@ -86,7 +89,8 @@ func (x *Index) Add(j Job, now Now) {
 	x.byOffset.push(e)
 	// A job that has been delivered was the head of its key, and has to be that again.
 	if j.Due > min(x.appended, now.Wall) && j.Deliveries == 0 && !j.IsDying {
-		x.scheduled.push(e.order, e)
+		e.isScheduled = true
+		x.distant.push(e.order, e)
 		return
 	}
 	x.admit(e, now)
@@ -95,8 +99,36 @@ func (x *Index) Add(j Job, now Now) {
 // AdmitDue lets the jobs that are due by a time join their keys. To keep the order, all jobs that were
 // appended before that time must have been added.
 func (x *Index) AdmitDue(until int64, now Now) {
-	for x.scheduled.earliest() <= until {
-		x.admit(x.scheduled.pop(), now)
+	for x.distant.earliest() <= until {
+		x.NextUpcoming(until)
+	}
+	for x.upcoming.earliest() <= until {
+		x.admit(x.upcoming.pop(), now)
+	}
+}
+
+// NextUpcoming returns the next scheduled job that is due by a time. It returns each job once at most.
+func (x *Index) NextUpcoming(until int64) (next Job, found bool) {
+	if x.distant.earliest() > until {
+		return Job{}, false
+	}
+	e := x.distant.pop()
+	x.upcoming.push(e.order, e)
+	return Job{Offset: e.offset, Due: e.order}, true
+}
+
+// NextUpcomingTime returns when the job is due that NextUpcoming would return next, or math.MaxInt64.
+func (x *Index) NextUpcomingTime() int64 { return x.distant.earliest() }
+
+// ScheduledIn yields the jobs in a range of offsets that were scheduled for a time up to until, and have not
+// been taken.
+func (x *Index) ScheduledIn(first, end protocol.Offset, until int64) iter.Seq[protocol.Offset] {
+	return func(yield func(protocol.Offset) bool) {
+		for _, e := range x.byOffset.from(first) {
+			if e.offset >= end || e.isScheduled && e.order <= until && !yield(e.offset) {
+				return
+			}
+		}
 	}
 }
 
@@ -148,7 +180,9 @@ func (x *Index) EndBackoffs(now Now) {
 
 // NextTimes returns when the next scheduled job is due, and when the next backoff ends. Each is
 // math.MaxInt64 if there is none.
-func (x *Index) NextTimes() Now { return Now{x.scheduled.earliest(), x.postponed.earliest()} }
+func (x *Index) NextTimes() Now {
+	return Now{min(x.distant.earliest(), x.upcoming.earliest()), x.postponed.earliest()}
+}
 
 // Take makes up to most of the oldest ready jobs running, and returns them by offset. A job that has had
 // aloneFrom deliveries is the only one, because it may be what crashes its workers, and must not use up the
@@ -160,8 +194,8 @@ func (x *Index) Take(most int, aloneFrom int16) (taken []Job) {
 		if isAlone && len(taken) > 0 {
 			break
 		}
-		x.ready.pop()
-		if taken = append(taken, Job{Offset: e.offset, Deliveries: e.deliveries}); isAlone {
+		x.ready.pop().isScheduled = false
+		if taken = append(taken, Job{Offset: e.offset, Due: e.order, Deliveries: e.deliveries}); isAlone {
 			break
 		}
 	}
@@ -222,7 +256,8 @@ func (x *Index) Len() int { return x.byOffset.len() }
 
 // Counts returns the numbers of jobs.
 func (x *Index) Counts() Counts {
-	c := Counts{Ready: len(x.ready), Scheduled: len(x.scheduled), Postponed: len(x.postponed), Blocked: x.blocked}
+	c := Counts{Ready: len(x.ready), Postponed: len(x.postponed), Blocked: x.blocked}
+	c.Scheduled = len(x.distant) + len(x.upcoming)
 	c.Running = x.Len() - c.Ready - c.Scheduled - c.Postponed - c.Blocked
 	return c
 }

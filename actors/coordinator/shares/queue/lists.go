@@ -27,15 +27,21 @@ func (f *fifo) first() *entry {
 	return f.entries[0]
 }
 
-// find returns an unfinished job of a list that is ascending by offset.
-func (f *fifo) find(offset protocol.Offset) *entry {
-	i, found := slices.BinarySearchFunc(f.entries, offset, func(e *entry, offset protocol.Offset) int {
+// from returns the jobs from an offset on, of a list that is ascending by offset. Some may be finished.
+func (f *fifo) from(offset protocol.Offset) []*entry {
+	i, _ := slices.BinarySearchFunc(f.entries, offset, func(e *entry, offset protocol.Offset) int {
 		return cmp.Compare(e.offset, offset)
 	})
-	if !found || f.entries[i].isFinished {
+	return f.entries[i:]
+}
+
+// find returns an unfinished job of a list that is ascending by offset.
+func (f *fifo) find(offset protocol.Offset) *entry {
+	found := f.from(offset)
+	if len(found) == 0 || found[0].offset != offset || found[0].isFinished {
 		panic(fmt.Sprintf("BUG: got offset %d, want that of an unfinished job", offset))
 	}
-	return f.entries[i]
+	return found[0]
 }
 
 // noteFinished is called after one job of the list has got isFinished.

@@ -331,9 +331,11 @@ func (a *Actor) endTurn(c *kit.Context) {
 
 // publishStatus tells operators of the jobs and of what keeps records unfinished.
 func (a *Actor) publishStatus() {
-	status, problem := partition.ShareStatus{Epoch: a.epoch, Config: a.replica.Config()}, a.deadLetterProblem()
+	status := partition.ShareStatus{Epoch: a.epoch, Config: a.replica.Config()}
+	problem := a.deadLetterProblem()
 	if a.jobs != nil {
-		status.Jobs, problem = a.jobs.counted(), cmp.Or(problem, a.jobs.problem, a.jobs.unreadable)
+		status.Jobs, status.Start = a.jobs.counted(), a.jobs.Start()
+		problem = cmp.Or(problem, a.jobs.problem, a.jobs.unreadable)
 	}
 	if problem != nil {
 		status.Problem = problem.Error()

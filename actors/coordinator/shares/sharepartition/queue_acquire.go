@@ -5,20 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/coordinator/shares/queue"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 const (
-	// maxCachedBytes bounds the decompressed batches that a share-partition keeps for its next responses.
-	maxCachedBytes = 8 << 20
+	// firstAllowance is how many jobs a session gets at once until it has shown its pace.
+	firstAllowance = 8
 	// remoteRetry is how long jobs are passed over while their batch comes from remote storage.
 	remoteRetry = 50 * time.Millisecond
 )
@@ -26,19 +23,21 @@ const (
 // acquireJobs acquires ready jobs of a queue. The reply has batches with exactly those records.
 func (a *Actor) acquireJobs(c *kit.Context, m *Acquire) Acquired {
 	j, settings := a.jobs, a.settings()
-	if j.workers[m.Session] = true; a.available() == 0 {
+	w := cmp.Or(j.workers[m.Session], worker{allowance: firstAllowance})
+	if j.workers[m.Session] = w; a.available() == 0 {
 		return Acquired{}
 	}
 	aloneFrom := int16(math.MaxInt16)
 	if settings.Deliveries > 2 {
 		aloneFrom = settings.Deliveries - 1
 	}
-	taken := j.Take(min(m.MaxRecords, settings.Records-a.window.InFlight(), j.fairShare(settings.Records)), aloneFrom)
+	most := min(m.MaxRecords, settings.Records-a.window.InFlight(), j.fairShare(settings.Records), w.allowance)
+	taken := j.Take(most, aloneFrom)
 	reply, until := Acquired{Lock: settings.Lock}, a.deadlineAfter(c, settings.Lock)
 	var data []byte
 	var failed error
 	for len(taken) > 0 && (data == nil || len(data) < m.MaxBytes) {
-		grown, n, err := j.batches.appendJobs(data, a.replica.View(), taken, m.MaxBytes)
+		grown, n, err := j.contents.appendJobs(data, a.replica.View(), taken, m.MaxBytes)
 		if err != nil {
 			failed = cmp.Or(failed, a.postpone(c, taken[0].Offset, err))
 			taken = taken[1:]
@@ -48,6 +47,7 @@ func (a *Actor) acquireJobs(c *kit.Context, m *Acquire) Acquired {
 			break
 		}
 		for _, one := range taken[:n] {
+			j.contents.delivered(one.Offset)
 			a.window.Lock(one.Offset, one.Deliveries+1, m.Session, until)
 			reply.Ranges = appendOffset(reply.Ranges, one.Offset, one.Deliveries+1)
 		}
@@ -59,9 +59,25 @@ func (a *Actor) acquireJobs(c *kit.Context, m *Acquire) Acquired {
 	if reply.Ranges == nil {
 		return a.emptyReply(c, failed)
 	}
+	j.workers[m.Session] = w.served(window.Count(reply.Ranges), until, settings.Lock)
 	a.options.Metrics.delivered(reply.Ranges)
 	reply.Jobs = data
 	return reply
+}
+
+// worker is a session that has recently asked for jobs.
+type worker struct {
+	allowance int   // the most jobs in its next response
+	until     int64 // the lock deadline of its last response
+}
+
+// served doubles the allowance of a worker that has come back soon. So the first worker of a group does not
+// take the jobs of those that are about to join, and a slow one gets no more than it can finish in time.
+func (w worker) served(jobs int, until int64, lock time.Duration) worker {
+	if w.until != 0 && until-w.until < lock.Milliseconds()/8 {
+		w.allowance = max(w.allowance, 2*jobs)
+	}
+	return worker{w.allowance, until}
 }
 
 // fairShare returns how many jobs one response may have. Clients ask for hundreds, so the first few workers
@@ -90,57 +106,4 @@ func appendOffset(ranges []window.Range, offset protocol.Offset, deliveries int1
 		return ranges
 	}
 	return append(ranges, window.Range{First: offset, Last: offset, Deliveries: deliveries})
-}
-
-// batchCache keeps the batches from which jobs were last delivered. Without it, a batch of a thousand jobs
-// would be read and decompressed for each response that has one of them.
-type batchCache struct {
-	recent []*batch.Selector // the most recently used one is last
-	bytes  int
-}
-
-// maxCachedBatches keeps the search short if batches are small, when they are cheap to read anyway.
-const maxCachedBatches = 256
-
-// appendJobs appends a batch with the first n of some jobs, which are ascending by offset. n is at least 1.
-func (b *batchCache) appendJobs(
-	to []byte, view *partitionlog.View, taken []queue.Job, maxBytes int,
-) (_ []byte, n int, err error) {
-	source, err := b.get(view, taken[0].Offset)
-	if err != nil {
-		return to, 0, err
-	}
-	offsets := []protocol.Offset{taken[0].Offset}
-	for len(offsets) < len(taken) && source.Covers(taken[len(offsets)].Offset) {
-		offsets = append(offsets, taken[len(offsets)].Offset)
-	}
-	return source.Append(to, offsets, maxBytes)
-}
-
-func (b *batchCache) get(view *partitionlog.View, offset protocol.Offset) (*batch.Selector, error) {
-	for i, source := range slices.Backward(b.recent) {
-		if source.Covers(offset) {
-			b.recent = append(slices.Delete(b.recent, i, i+1), source)
-			return source, nil
-		}
-	}
-	stored, err := view.ReadBatch(offset)
-	if err != nil || stored == nil {
-		return nil, cmp.Or(err, errNoProgress)
-	}
-	source, err := batch.NewSelector(stored, maxCachedBytes)
-	if err != nil {
-		return nil, err
-	}
-	b.recent, b.bytes = append(b.recent, source), b.bytes+source.Bytes()
-	b.shrink(maxCachedBytes)
-	return source, nil
-}
-
-// shrink drops the least recently used batches, except for the last one.
-func (b *batchCache) shrink(maxBytes int) {
-	for len(b.recent) > 1 && (b.bytes > maxBytes || len(b.recent) > maxCachedBatches) {
-		b.bytes -= b.recent[0].Bytes()
-		b.recent = slices.Delete(b.recent, 0, 1)
-	}
 }

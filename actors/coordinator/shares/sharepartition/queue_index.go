@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// indexBytes is how much of the log one turn adds to the index.
-	indexBytes = 256 << 10
+	// A turn adds whole batches of the log to the index, until it has read so many bytes or offsets.
+	indexBytes, indexOffsets = 256 << 10, 4000
 	// maxAhead is the number of ready and blocked jobs from which the log is read on only if workers lack jobs.
 	// So a long backlog stays on the disk.
 	maxAhead = 100_000
@@ -56,9 +56,9 @@ type jobs struct {
 	timer   kit.Reminder
 	timerAt int64 // on the monotonic clock
 
-	workers map[window.SessionID]bool // the sessions that have recently asked for jobs
-	batches batchCache
-	charged int64 // bytes in the ledger
+	workers  map[window.SessionID]worker
+	contents contents
+	charged  int64 // bytes in the ledger
 }
 
 // openQueue begins to build the index of a queue.
@@ -67,8 +67,9 @@ func (a *Actor) openQueue(state *shares.State) {
 	a.jobs = &jobs{
 		Index: queue.New(max(state.Start, a.replica.View().Start())), stored: state.Batches,
 		isOrdered: a.replica.Config().Queue.Ordered, isCommitted: a.settings().Committed,
-		workers: map[window.SessionID]bool{},
+		workers: map[window.SessionID]worker{},
 	}
+	a.jobs.contents.index = a.jobs.Index
 }
 
 // isIndexOutdated reports whether the configs ask for another index, or for none, or whether somebody has
@@ -127,8 +128,9 @@ func (a *Actor) advanceQueue(c *kit.Context) {
 	if !a.isUninitialized {
 		a.window.MoveStart(j.Start())
 	}
+	isStaging := j.contents.stageNext(view, now.Wall)
 	a.chargeQueue()
-	if j.isReading = a.shouldRead(now); j.isReading {
+	if j.isReading = a.shouldRead(now); j.isReading || isStaging {
 		c.Self().Tell(wake{})
 	}
 	a.armQueueTimer(c, now, admits)
@@ -220,7 +222,9 @@ func (a *Actor) addChunk(view *partitionlog.View, now queue.Now) (err error) {
 				return err
 			}
 		}
-		j.Pass(b.NextOffset())
+		if j.Pass(b.NextOffset()); j.End()-p.from >= indexOffsets {
+			return nil
+		}
 		data = rest
 	}
 }
@@ -249,13 +253,16 @@ func (a *Actor) addBatch(b batch.Batch, now queue.Now) error {
 	})
 }
 
-// armQueueTimer sets the timer for the next time at which a job gets ready, or a read is repeated. Without
+// armQueueTimer sets the timer for the next time at which a job gets ready or is staged, or a read is repeated. Without
 // admits, due jobs wait for the log and not for the time.
 func (a *Actor) armQueueTimer(c *kit.Context, now queue.Now, admits bool) {
 	j, next := a.jobs, a.jobs.NextTimes()
 	at := next.Monotonic
 	if admits && next.Wall != math.MaxInt64 {
 		at = min(at, now.Monotonic+next.Wall-now.Wall)
+	}
+	if upcoming := j.NextUpcomingTime(); upcoming != math.MaxInt64 {
+		at = min(at, now.Monotonic+max(1, upcoming-stagingLead.Milliseconds()-now.Wall))
 	}
 	if j.retryAt > now.Monotonic {
 		at = min(at, j.retryAt)
@@ -272,12 +279,12 @@ func (a *Actor) armQueueTimer(c *kit.Context, now queue.Now, admits bool) {
 func (a *Actor) chargeQueue() {
 	const step = 64 << 10
 	j := a.jobs
-	if j.Len() == 0 {
-		j.batches = batchCache{}
-	} else if a.options.Account.IsFuller(maxMemoryAhead) {
-		j.batches.shrink(0)
+	if j.contents.isTight = a.options.Account.IsFuller(maxMemoryAhead); j.Len() == 0 {
+		j.contents.dropBatches()
+	} else if j.contents.isTight {
+		j.contents.shrink(0)
 	}
-	bytes := int64(j.Len()*queue.JobBytes+j.batches.bytes) / step * step
+	bytes := int64(j.Len()*queue.JobBytes+j.contents.bytes()) / step * step
 	if bytes != j.charged {
 		a.ledger.Add(capacity.ShareSessions, capacity.UserOf(a.options.Group), capacity.Amount{Bytes: bytes - j.charged})
 		j.charged = bytes
@@ -286,10 +293,11 @@ func (a *Actor) chargeQueue() {
 
 // forgetIdle is the part of the idle check that concerns a queue.
 func (j *jobs) forgetIdle(waiting []waiter) {
-	j.batches, j.unreadable = batchCache{}, nil
+	j.unreadable = nil
+	j.contents.dropBatches()
 	clear(j.workers)
 	for _, one := range waiting {
-		j.workers[one.session] = true
+		j.workers[one.session] = worker{allowance: firstAllowance}
 	}
 }
 
