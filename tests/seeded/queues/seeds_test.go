@@ -23,6 +23,7 @@ import (
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol/job"
 	"github.com/chronik-go/chronik/tests/harness/longsuite"
+	"github.com/chronik-go/chronik/tests/harness/queuemodel"
 )
 
 func TestMain(m *testing.M) { os.Exit(longsuite.Main(m.Run)) }
@@ -37,7 +38,7 @@ type run struct {
 
 	mu     sync.Mutex
 	random *rand.Rand
-	fates  []*fate // A job's value is its index.
+	fates  []*queuemodel.Fate // A job's value is its index.
 }
 
 func now() int64 { return time.Now().UnixMilli() }
@@ -53,7 +54,7 @@ func (r *run) roll(n int) (result int) {
 	return result
 }
 
-func (r *run) fateOf(record *kgo.Record) *fate {
+func (r *run) fateOf(record *kgo.Record) *queuemodel.Fate {
 	index, _ := strconv.Atoi(string(record.Value))
 	return r.fates[index]
 }
@@ -77,17 +78,17 @@ func TestSeeds(t *testing.T) {
 		r.produce(client)
 		b.Settle()
 		r.eventually("all jobs are finished", r.checkEmpty)
-		r.read("jobs", func(record *kgo.Record, f *fate) {
-			f.isStored, f.partition, f.offset = true, record.Partition, record.Offset
-			f.appended = record.Timestamp.UnixMilli()
+		r.read("jobs", func(record *kgo.Record, f *queuemodel.Fate) {
+			f.IsStored, f.Partition, f.Offset = true, record.Partition, record.Offset
+			f.Appended = record.Timestamp.UnixMilli()
 		})
-		r.read("dlq.jobs", func(record *kgo.Record, f *fate) {
-			if at := record.Timestamp.UnixMilli(); f.deadAt == 0 || at < f.deadAt {
-				f.deadAt = at
+		r.read("dlq.jobs", func(record *kgo.Record, f *queuemodel.Fate) {
+			if at := record.Timestamp.UnixMilli(); f.DeadAt == 0 || at < f.DeadAt {
+				f.DeadAt = at
 			}
 		})
 		r.locked(func() {
-			for _, rule := range judge(r.fates, *create.Ordered, backoff) {
+			for _, rule := range queuemodel.Judge(r.fates, *create.Ordered, backoff) {
 				t.Error(rule)
 			}
 		})
@@ -107,19 +108,19 @@ func (r *run) eventually(what string, attempt func() error) {
 // produce adds jobs for as long as there are faults. A third is scheduled, and most have one of a few keys.
 func (r *run) produce(client *kgo.Client) {
 	for count := 0; count < 30 || r.UnderChaos(); count++ {
-		f, record := new(fate), &kgo.Record{Topic: "jobs", Value: []byte(strconv.Itoa(count))}
-		if f.name = string(record.Value); r.roll(8) > 0 {
-			f.key = fmt.Sprint("key", r.roll(5))
-			record.Key = []byte(f.key)
+		f, record := new(queuemodel.Fate), &kgo.Record{Topic: "jobs", Value: []byte(strconv.Itoa(count))}
+		if f.Name = string(record.Value); r.roll(8) > 0 {
+			f.Key = fmt.Sprint("key", r.roll(5))
+			record.Key = []byte(f.Key)
 		}
 		if r.roll(3) == 0 {
-			f.due = now() + int64(r.roll(12_000)-1000)
-			record.Headers = []kgo.RecordHeader{{Key: job.DeliverAt, Value: strconv.AppendInt(nil, f.due, 10)}}
+			f.Due = now() + int64(r.roll(12_000)-1000)
+			record.Headers = []kgo.RecordHeader{{Key: job.DeliverAt, Value: strconv.AppendInt(nil, f.Due, 10)}}
 		}
 		r.locked(func() { r.fates = append(r.fates, f) })
 		client.Produce(r.t.Context(), record, func(_ *kgo.Record, err error) {
 			if err == nil {
-				r.locked(func() { f.acked = now() })
+				r.locked(func() { f.Acked = now() })
 			}
 		})
 		time.Sleep(time.Duration(r.roll(2)*r.roll(1500)) * time.Millisecond)
@@ -146,7 +147,8 @@ func (r *run) work(p *chroniktest.Process) error {
 		r.locked(func() {
 			for i, record := range records {
 				f := r.fateOf(record)
-				positions[i], f.deliveries = len(f.deliveries), append(f.deliveries, delivery{count: record.DeliveryCount(), at: now()})
+				positions[i] = len(f.Deliveries)
+				f.Deliveries = append(f.Deliveries, queuemodel.Delivery{Count: record.DeliveryCount(), At: now()})
 			}
 		})
 		for i, record := range records {
@@ -167,14 +169,14 @@ func (r *run) work(p *chroniktest.Process) error {
 			sent := now()
 			r.locked(func() {
 				if before = failures; status == kgo.AckAccept {
-					r.fateOf(record).deliveries[positions[i]].accepted = sent
+					r.fateOf(record).Deliveries[positions[i]].Accepted = sent
 				}
 			})
 			record.Ack(status)
 			if client.FlushAcks(ctx) == nil && status == kgo.AckRelease {
 				r.locked(func() {
 					if failures == before {
-						r.fateOf(record).deliveries[positions[i]].released = sent
+						r.fateOf(record).Deliveries[positions[i]].Released = sent
 					}
 				})
 			}
@@ -195,7 +197,7 @@ func (r *run) checkEmpty() error {
 }
 
 // read visits all records of a topic.
-func (r *run) read(topic string, visit func(*kgo.Record, *fate)) {
+func (r *run) read(topic string, visit func(*kgo.Record, *queuemodel.Fate)) {
 	client, left := r.Client(r.t, kgo.ConsumeTopics(topic)), int64(0)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Minute)
