@@ -24,8 +24,8 @@ type Fate struct {
 type Delivery struct {
 	Count int32
 	At    int64
-	// Accepted is when a worker sent an Accept, whatever became of it. Released is when it sent a Release that
-	// the broker has confirmed.
+	// Accepted is when a worker sent an Accept, whatever became of it. Released is when it sent a Release
+	// that the broker has confirmed.
 	Accepted, Released int64
 }
 

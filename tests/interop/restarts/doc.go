@@ -32,5 +32,22 @@
 //	closed NAME
 //	failed NAME TEXT              an error that would stop an application, or lose it a record
 //
+// # The workers
+//
+// A second test kills a worker of a work queue, the queue's leader and all nodes, with the share consumers of
+// Java, librdkafka and franz-go in turn:
+//
+//	tests/interop/restarts/run.sh -run Queue -libraries java
+//
+// Each worker is a process, from testdata or ../go/worker, whose only settings are its group and explicit
+// acknowledgement. The test takes all decisions and notes all times. For each poll that has jobs, a worker
+// prints these lines:
+//
+//	job COUNT OFFSET TIMESTAMP KEY HEADERS VALUE    for each job; HEADERS is NAME=VALUE,NAME=VALUE
+//	polled                                          it then reads a line with one verdict for each job
+//	committed true|false                            whether the broker has confirmed all verdicts
+//
+// A verdict is accept, release or reject. Package tests/harness/queuemodel judges the outcome.
+//
 // This package is not part of the supported API.
 package restarts

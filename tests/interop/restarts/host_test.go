@@ -40,7 +40,7 @@ type client struct {
 
 // startHost starts a host that runs until the test ends, and writes its transcript into the directory logs.
 func startHost(t *testing.T, l library, bootstrap, logs string) *host {
-	command := l.command(t, bootstrap)
+	command := l.command(t, hostPrograms, bootstrap)
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	file, err := os.Create(filepath.Join(logs, l.name+".log"))
 	stdin, err2 := command.StdinPipe()

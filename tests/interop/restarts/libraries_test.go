@@ -31,19 +31,29 @@ const ticks = "ticks.in"
 func (l library) input() string  { return l.name + ".in" }
 func (l library) output() string { return l.name + ".out" }
 
-// command returns the command that starts the host of the library.
-func (l library) command(t *testing.T, bootstrap string) *exec.Cmd {
+// programs names one program in each language: a class, a script and a package of ../go.
+type programs struct{ java, python, golang string }
+
+var (
+	hostPrograms   = programs{"Host", "testdata/host.py", "./restarts"}
+	workerPrograms = programs{"Worker", "testdata/worker.py", "./worker"}
+)
+
+// command returns the command that starts one of the programs with the library.
+func (l library) command(t *testing.T, p programs, bootstrap string) *exec.Cmd {
 	switch l.name {
 	case "java":
 		return exec.Command("java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-			"-Dorg.slf4j.simpleLogger.log.org.apache.kafka.common.config=warn", "-cp", classes, "Host", bootstrap)
+			"-Dorg.slf4j.simpleLogger.log.org.apache.kafka.common.config=warn",
+			"-cp", classes, p.java, bootstrap)
 	case "librdkafka":
-		return exec.Command(python, "testdata/host.py", bootstrap)
+		return exec.Command(python, p.python, bootstrap)
 	}
 	path := filepath.Join(t.TempDir(), l.name)
 	// Unlike go build, go run keeps the executable in the build cache.
-	if text, err := exec.Command("go", "run", "-C", "../go", "-exec", "cp", "./restarts", path).CombinedOutput(); err != nil {
-		t.Fatalf("build the host of %s: %v\n%s", l.name, err, text)
+	build := exec.Command("go", "run", "-C", "../go", "-exec", "cp", p.golang, path)
+	if text, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build %s: %v\n%s", p.golang, err, text)
 	}
 	return exec.Command(path, l.name, bootstrap)
 }

@@ -67,19 +67,25 @@ func TestRestartsHurtNoClient(t *testing.T) {
 	c.check(all)
 }
 
-// startHosts creates the topics and starts the hosts of the selected libraries.
-func (c *cluster) startHosts() (hosts []*host) {
+// logDirectory returns a directory for the logs of clients, which is kept if the test fails.
+func logDirectory(t *testing.T) string {
 	logs, err := os.MkdirTemp("", "chronik-clients-")
 	if err != nil {
-		c.t.Fatal(err)
+		t.Fatal(err)
 	}
-	c.t.Cleanup(func() {
-		if c.t.Failed() {
-			c.t.Logf("the logs of the clients are in %s", logs)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the logs of the clients are in %s", logs)
 		} else if err := os.RemoveAll(logs); err != nil {
-			c.t.Error(err)
+			t.Error(err)
 		}
 	})
+	return logs
+}
+
+// startHosts creates the topics and starts the hosts of the selected libraries.
+func (c *cluster) startHosts() (hosts []*host) {
+	logs := logDirectory(c.t)
 	c.create(ticks)
 	for name := range strings.SplitSeq(*selected, ",") {
 		index := slices.IndexFunc(libraries, func(l library) bool { return l.name == name })

@@ -17,12 +17,13 @@ install_python
 fill_java_host() {
   mvn -q -B -f "$data/pom.xml" -Dkafka.version="$(sed -n 's|.*<kafka.version>\(.*\)<.*|\1|p' "$here/java/pom.xml")" \
     org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -DoutputDirectory="$1" &&
-    javac -cp "$1/*" -d "$1" "$data/Host.java"
+    javac -cp "$1/*" -d "$1" "$data"/{Host,Worker}.java
 }
-link restarts-java fill_java_host "$here/java/pom.xml" "$data"/{pom.xml,Host.java} <(java -version 2>&1)
+link restarts-java fill_java_host "$here/java/pom.xml" "$data"/{pom.xml,Host.java,Worker.java} \
+  <(java -version 2>&1)
 
 install_linters
-lint_python "$data/host.py"
+lint_python "$data"/{host,worker}.py
 
 CHRONIK_PYTHON=$work/venv/bin/python CHRONIK_CLASSPATH="$work/restarts-java:$work/restarts-java/*" \
   go run ./tests/harness/runner test restarts -timeout 1h "$@" -- ./tests/interop/restarts
