@@ -49,8 +49,8 @@ func (f *Fate) precedes(other *Fate) bool {
 	return max(f.Due, f.Appended) < other.Due && f.Acked != 0 && f.Acked < other.Due
 }
 
-// Judge returns a sentence for each broken rule. backoff is the wait before the second delivery of a job.
-func Judge(fates []*Fate, isOrdered bool, backoff time.Duration) (broken []string) {
+// Check returns a sentence for each broken rule. backoff is the wait before the second delivery of a job.
+func Check(fates []*Fate, isOrdered bool, backoff time.Duration) (broken []string) {
 	report := func(format string, values ...any) { broken = append(broken, fmt.Sprintf(format, values...)) }
 	for _, f := range fates {
 		if (f.IsStored || f.Acked != 0) && f.finishable() == 0 {

@@ -20,7 +20,7 @@ func TestTheModelFindsEachBrokenRule(t *testing.T) {
 			}},
 		}
 	}
-	if broken := Judge(right(), true, 100*time.Millisecond); broken != nil {
+	if broken := Check(right(), true, 100*time.Millisecond); broken != nil {
 		t.Fatal(broken)
 	}
 	for _, test := range []struct {
@@ -35,7 +35,7 @@ func TestTheModelFindsEachBrokenRule(t *testing.T) {
 	} {
 		fates := right()
 		test.change(fates)
-		broken := Judge(fates, true, 100*time.Millisecond)
+		broken := Check(fates, true, 100*time.Millisecond)
 		if len(broken) != 1 || !strings.HasPrefix(broken[0], test.rule) {
 			t.Errorf("got %q, want %s", broken, test.rule)
 		}

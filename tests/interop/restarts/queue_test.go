@@ -125,7 +125,7 @@ func (q *queue) run() {
 	for _, w := range q.workers {
 		w.Kill()
 	}
-	q.judge()
+	q.checkJobs()
 }
 
 // strike produces a batch with each codec, and calls kill while a worker has a job from the middle of them.
@@ -269,8 +269,8 @@ func (q *queue) checkEmpty() error {
 	return nil
 }
 
-// read visits all records of a topic. Each must have the content of a job.
-func (q *queue) read(topic string, visit func(*kgo.Record, *job)) {
+// read calls each for all records of a topic. Each must have the content of a job.
+func (q *queue) read(topic string, each func(*kgo.Record, *job)) {
 	client, left := q.Client(q.Node(1), kgo.ConsumeTopics(topic)), int64(0)
 	q.Until(lab.Patience, "the end of "+topic, func(ctx context.Context) error {
 		ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
@@ -289,13 +289,13 @@ func (q *queue) read(topic string, visit func(*kgo.Record, *job)) {
 			if left--; j == nil {
 				q.t.Fatalf("%s has a job that nobody has produced: %s", topic, content(record))
 			}
-			visit(record, j)
+			each(record, j)
 		}
 	}
 }
 
-// judge compares what the workers have seen with the rules and the topics. All workers must have ended.
-func (q *queue) judge() {
+// checkJobs compares what the workers have seen with the rules and the topics. All workers must have ended.
+func (q *queue) checkJobs() {
 	used := map[uint8]bool{}
 	q.read("jobs", func(record *kgo.Record, j *job) {
 		j.IsStored, j.Offset, j.Appended = true, record.Offset, record.Timestamp.UnixMilli()
@@ -314,7 +314,7 @@ func (q *queue) judge() {
 			q.t.Errorf("no worker has seen %+v", j.Fate)
 		}
 	}
-	for _, rule := range queuemodel.Judge(fates, true, queueBackoff) {
+	for _, rule := range queuemodel.Check(fates, true, queueBackoff) {
 		q.t.Error(rule)
 	}
 	deliveries, backoffs := 0, 0
@@ -329,7 +329,7 @@ func (q *queue) judge() {
 		}
 	}
 	if backoffs == 0 {
-		q.t.Error("no release was confirmed, so no backoff was judged")
+		q.t.Error("no release was confirmed, so no backoff was checked")
 	}
-	q.t.Logf("judged %d jobs, %d deliveries and %d backoffs", len(fates), deliveries, backoffs)
+	q.t.Logf("checked %d jobs, %d deliveries and %d backoffs", len(fates), deliveries, backoffs)
 }

@@ -88,7 +88,7 @@ func TestSeeds(t *testing.T) {
 			}
 		})
 		r.locked(func() {
-			for _, rule := range queuemodel.Judge(r.fates, *create.Ordered, backoff) {
+			for _, rule := range queuemodel.Check(r.fates, *create.Ordered, backoff) {
 				t.Error(rule)
 			}
 		})
