@@ -4,6 +4,10 @@ import (
 	"cmp"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/admintag"
+	"github.com/chronik-go/chronik/internal/finished"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // These versions name topics and not their ids. OffsetFetchVersion can ask for several groups.
@@ -20,6 +24,11 @@ type GroupOffset struct {
 	LeaderEpoch int32   // -1 if there is none
 	Metadata    *string // nil if there is none
 	ErrorCode   int16   // in a response
+	// Finished are the ranges after the start offset of a share group whose records are not delivered again.
+	Finished finished.Ranges
+	// Replaces are the ranges that the broker has, if the sender of a commit knows them. Only what differs
+	// from them is sent.
+	Replaces finished.Ranges
 }
 
 // GroupOffsets is the part of a response that concerns one group.
@@ -32,10 +41,15 @@ type GroupOffsets struct {
 // FetchOffsets returns the request for all offsets of consumer groups or of share groups. With stable, a
 // committed offset that a transaction is about to change is answered with UNSTABLE_OFFSET_COMMIT.
 func FetchOffsets(share, stable bool, groups ...string) kmsg.Request {
+	return Known(nil).FetchOffsets(share, stable, groups...)
+}
+
+// FetchOffsets is the function of that name, and asks for the finished ranges too, unless k is nil.
+func (k Known) FetchOffsets(share, stable bool, groups ...string) kmsg.Request {
 	if share {
 		r := new(kmsg.DescribeShareGroupOffsetsRequest)
 		for _, group := range groups {
-			add(&r.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: group})
+			k.ask(add(&r.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: group}))
 		}
 		return r
 	}
@@ -48,7 +62,13 @@ func FetchOffsets(share, stable bool, groups ...string) kmsg.Request {
 
 // FetchedOffsets returns the groups in the response to FetchOffsets, or none if it is nil. Before version 8
 // of OffsetFetch, a response has one group and omits its name, which is then taken from asked.
-func FetchedOffsets(response kmsg.Response, asked string) (groups []GroupOffsets) {
+func FetchedOffsets(response kmsg.Response, asked string) []GroupOffsets {
+	return Known(nil).FetchedOffsets(response, asked)
+}
+
+// FetchedOffsets is the function of that name for the response to k.FetchOffsets. A partition whose ranges
+// cannot be read has CORRUPT_MESSAGE.
+func (k Known) FetchedOffsets(response kmsg.Response, asked string) (groups []GroupOffsets) {
 	switch r := response.(type) {
 	case *kmsg.OffsetFetchResponse:
 		for _, answer := range r.Groups {
@@ -72,8 +92,7 @@ func FetchedOffsets(response kmsg.Response, asked string) (groups []GroupOffsets
 			group := add(&groups, GroupOffsets{Group: answer.GroupID, ErrorCode: answer.ErrorCode})
 			for _, t := range answer.Topics {
 				for _, p := range t.Partitions {
-					topic := Topic{t.Topic, t.TopicID}
-					add(&group.Offsets, GroupOffset{topic, p.Partition, p.StartOffset, -1, nil, p.ErrorCode})
+					group.addStart(Topic{t.Topic, t.TopicID}, &p, k[group.Group][SharePartition{t.Topic, p.Partition}])
 				}
 			}
 		}
@@ -82,7 +101,24 @@ func FetchedOffsets(response kmsg.Response, asked string) (groups []GroupOffsets
 }
 
 func (g *GroupOffsets) addCommitted(topic Topic, p kmsg.OffsetFetchResponseTopicPartition) {
-	add(&g.Offsets, GroupOffset{topic, p.Partition, p.Offset, p.LeaderEpoch, p.Metadata, p.ErrorCode})
+	add(&g.Offsets, GroupOffset{
+		Topic: topic, Partition: p.Partition, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: p.Metadata,
+		ErrorCode: p.ErrorCode,
+	})
+}
+
+func (g *GroupOffsets) addStart(topic Topic, p *kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition,
+	known finished.Ranges,
+) {
+	code := p.ErrorCode
+	ranges, err := known.Apply(admintag.FinishedTag.Read(&p.UnknownTags))
+	if err != nil {
+		code = int16(protocol.CorruptMessage)
+	}
+	add(&g.Offsets, GroupOffset{
+		Topic: topic, Partition: p.Partition, Offset: p.StartOffset, LeaderEpoch: -1, ErrorCode: code,
+		Finished: ranges,
+	})
 }
 
 // CommitOffsets returns the request that sets offsets of a consumer group or a share group without members.
@@ -90,7 +126,8 @@ func CommitOffsets(group string, share bool, offsets []GroupOffset) kmsg.Request
 	if share {
 		r := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
 		for _, at := range offsets {
-			addShareStart(r, at.Topic.Name, at.Partition, at.Offset)
+			p := addShareStart(r, at.Topic.Name, at.Partition, at.Offset)
+			admintag.FinishedTag.Set(&p.UnknownTags, at.Finished.Delta(at.Replaces.Digest()))
 		}
 		return r
 	}

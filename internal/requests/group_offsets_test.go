@@ -9,7 +9,7 @@ import (
 
 func TestEachFormOfAResponseYieldsItsGroupsAndTheirErrors(t *testing.T) {
 	metadata := new("note")
-	committed := GroupOffset{Topic{Name: "t"}, 1, 7, 3, metadata, 88}
+	committed := GroupOffset{Topic{Name: "t"}, 1, 7, 3, metadata, 88, "", ""}
 	old := kmsg.OffsetFetchResponseTopicPartition{
 		Partition: 1, Offset: 7, LeaderEpoch: 3, Metadata: metadata, ErrorCode: 88,
 	}
@@ -36,7 +36,7 @@ func TestEachFormOfAResponseYieldsItsGroupsAndTheirErrors(t *testing.T) {
 		}}, []GroupOffsets{{"a", 16, nil}, {"b", 0, []GroupOffset{committed}}}},
 		{&kmsg.DescribeShareGroupOffsetsResponse{Groups: []kmsg.DescribeShareGroupOffsetsResponseGroup{
 			{GroupID: "s", Topics: shared},
-		}}, []GroupOffsets{{"s", 0, []GroupOffset{{Topic{"t", [16]byte{9}}, 1, 7, -1, nil, 6}}}}},
+		}}, []GroupOffsets{{"s", 0, []GroupOffset{{Topic{"t", [16]byte{9}}, 1, 7, -1, nil, 6, "", ""}}}}},
 	} {
 		if got := FetchedOffsets(c.response, "asked"); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("got %+v, want %+v", got, c.want)

@@ -79,11 +79,12 @@ func AddCommit(r *kmsg.OffsetCommitRequest, topic Topic, partition int32, offset
 }
 
 // addShareStart sets a start offset of a share group.
-func addShareStart(r *kmsg.AlterShareGroupOffsetsRequest, topic string, partition int32, offset int64) {
+func addShareStart(r *kmsg.AlterShareGroupOffsetsRequest, topic string, partition int32, offset int64,
+) *kmsg.AlterShareGroupOffsetsRequestTopicPartition {
 	if len(r.Topics) == 0 || last(r.Topics).Topic != topic {
 		r.Topics = append(r.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: topic})
 	}
-	add(&last(r.Topics).Partitions,
+	return add(&last(r.Topics).Partitions,
 		kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: partition, StartOffset: offset})
 }
 

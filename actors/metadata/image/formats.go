@@ -9,6 +9,7 @@ const (
 	PolicyFormat    = 10 // a binding policy, protected topics, base terms, and replicas that are given up
 	MirrorFormat    = 11 // mirrors and CopyConfig
 	SalvageFormat   = 12 // Partition.Skips and Partition.Truncation
+	FinishedFormat  = 13 // finished ranges of share groups; no command demands it
 )
 
 // Format returns the metadata format that a broker has to read in order to register. It is 0 until the first

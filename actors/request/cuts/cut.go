@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/finished"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -66,6 +68,8 @@ type Group struct {
 	Offsets []Offset `json:"offsets"`
 	// Resident says that the group was reading the standby, with offsets of its own, when a drill began.
 	Resident bool `json:"resident,omitempty"`
+	// Partial says that the offsets of a share group may lack finished ranges.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // Offset is where a group stands in a partition.
@@ -75,6 +79,8 @@ type Offset struct {
 	Offset    int64  `json:"offset"`
 	Metadata  []byte `json:"metadata,omitempty"`
 	Own       bool   `json:"own,omitempty"` // Before a drill, a consumer of the standby has committed it.
+	// Finished are the ranges after the start offset of a share group. The standby adds them.
+	Finished finished.Ranges `json:"finished,omitempty"`
 }
 
 // Request is the value of admintag.CutTag in a request.
@@ -105,7 +111,8 @@ type Take struct {
 func (m Take) Refuse(err error) { m.ReplyTo.Tell(Response{Error: err.Error()}) }
 
 const (
-	version = "1"
+	// A cut is stored in the oldest version that can hold it.
+	version, finishedVersion = "1", "2"
 	// MaxBytes bounds a stored cut, which is one command of the metadata log.
 	MaxBytes = 512 << 10
 )
@@ -126,7 +133,11 @@ func Encode(cut *Cut) (string, error) {
 	if err == nil {
 		err = errors.Join(json.NewEncoder(packer).Encode(cut), packer.Close())
 	}
-	value := version + base64.RawStdEncoding.EncodeToString(packed.Bytes())
+	value := version
+	if slices.ContainsFunc(cut.Groups, Group.hasFinished) {
+		value = finishedVersion
+	}
+	value += base64.RawStdEncoding.EncodeToString(packed.Bytes())
 	if err == nil && len(value) > MaxBytes {
 		err = fmt.Errorf("its partitions and offsets take %d bytes, and the metadata stores %d", len(value),
 			MaxBytes)
@@ -136,14 +147,13 @@ func Encode(cut *Cut) (string, error) {
 
 // Decode reads the stored form. It returns nil for "".
 func Decode(value string) (*Cut, error) {
-	encoded, isKnown := strings.CutPrefix(value, version)
 	if value == "" {
 		return nil, nil
-	} else if !isKnown {
+	} else if value[:1] != version && value[:1] != finishedVersion {
 		return nil, errors.New("a newer version has stored it")
 	}
 	cut := new(Cut)
-	unpacked := flate.NewReader(base64.NewDecoder(base64.RawStdEncoding, strings.NewReader(encoded)))
+	unpacked := flate.NewReader(base64.NewDecoder(base64.RawStdEncoding, strings.NewReader(value[1:])))
 	if err := json.NewDecoder(unpacked).Decode(cut); err != nil {
 		return nil, err
 	}

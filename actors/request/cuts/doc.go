@@ -3,7 +3,8 @@
 //
 // A cut is that of a backup (actors/ops/backup/jobs/cut.go). The source takes one when its standby asks. The
 // standby stores it in its metadata once it has all records below it, in the place of the one before. The
-// value is the version "1", and then JSON that is compressed with DEFLATE and encoded in Base64.
+// value is the version "1", or "2" if it has finished ranges of share groups, and then JSON that is
+// compressed with DEFLATE and encoded in Base64.
 //
 // The package is pure. It is imported by the packages of actors/ops/mirror, and by the handler of
 // DescribeCluster. This package is not part of the supported API.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -89,6 +90,7 @@ func (c *cluster) fetchError(answer kadm.FetchOffsetsResponse) error {
 
 // groupPlan says what an import does about the offsets of one group.
 type groupPlan struct {
+	here           kadm.OffsetResponses // The offsets that the new cluster has.
 	commit         kadm.Offsets
 	remove         kadm.TopicsSet
 	passed, beyond int   // Partitions where the group is further on its own, or beyond what was copied.
@@ -98,7 +100,8 @@ type groupPlan struct {
 // planGroup compares the offsets of a group in both clusters. Only an offset that an import has committed
 // moves back or is deleted.
 func (r *run) planGroup(name string, there, here kadm.OffsetResponses) groupPlan {
-	plan := groupPlan{before: state{}, after: state{}}
+	plan := groupPlan{here: here, before: state{}, after: state{}}
+	_, isShare := r.shares[name]
 	for _, topic := range r.Topics {
 		key := stateKey{Source: r.sourceID, Topic: topic.Name, Group: name}
 		known := r.state[key]
@@ -124,6 +127,9 @@ func (r *run) planGroup(name string, there, here kadm.OffsetResponses) groupPlan
 				after[number] = before[number]
 			default:
 				wanted.LeaderEpoch = -1 // The epochs of the source mean nothing in the new cluster.
+				if isShare {
+					wanted.Metadata = string(finishedIn(wanted).Within(wanted.At, int64(p.compared)))
+				}
 				plan.commit.Add(wanted)
 				before[number], after[number] = append(before[number], wanted.At), []int64{wanted.At}
 			}
@@ -151,7 +157,7 @@ func (r *run) syncGroups(ctx context.Context) {
 	for _, name := range names {
 		done := group{Name: name}
 		if _, done.share = r.shares[name]; done.share {
-			now[name] = r.to.shareStarts(ctx, name)
+			now[name] = r.to.shareStarts(ctx, name, requests.Known{})
 		}
 		err := errors.Join(r.from.fetchError(r.positions[name]), r.to.fetchError(now[name]))
 		if err == nil {

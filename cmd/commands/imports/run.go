@@ -38,6 +38,7 @@ type run struct {
 	positions     kadm.FetchOffsetsResponses // of the source's groups
 	positionsErr  error                      // why there are none
 	shares        map[string]error           // share groups, with why their offsets are unknown
+	finished      requests.Known             // of the source's share groups, as last read
 	progress      *show.Progress
 	written       atomic.Int64 // bytes
 	schemaGaps    []string     // what the new cluster needs in its config of gaps between schema ids

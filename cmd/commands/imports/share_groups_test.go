@@ -46,7 +46,7 @@ func TestShareGroupsKeepTheirStartOffsetsAndConfigs(t *testing.T) {
 			m.from.startShareGroup("workers", "jobs", round.start)
 			set(m.from, kafkaconfig.ShareRenewals, round.renewals)
 			m.contains(m.imports(Command{}), "1 group has its positions", "keeps its own share.isolation.level")
-			m.equal(offsetIn(m.to.shareStarts(m.to.ctx, "workers").Fetched, "jobs", 0).At, round.at)
+			m.equal(offsetIn(m.to.shareStarts(m.to.ctx, "workers", nil).Fetched, "jobs", 0).At, round.at)
 			m.equal(m.to.configsOfGroups()["workers"], "map[share.isolation.level:read_uncommitted"+round.configs+"]")
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/share"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -168,9 +169,11 @@ func requestOf(group string, op *share.StateOp, partitions []share.TopicPartitio
 			r.Topics = append(r.Topics, kmsg.InitializeShareGroupStateRequestTopic{TopicID: at.Topic})
 		}
 		topic := &r.Topics[len(r.Topics)-1]
-		topic.Partitions = append(topic.Partitions, kmsg.InitializeShareGroupStateRequestTopicPartition{
+		p := kmsg.InitializeShareGroupStateRequestTopicPartition{
 			Partition: at.Partition, StateEpoch: op.Epoch, StartOffset: at.Start,
-		})
+		}
+		admintag.FinishedTag.Set(&p.UnknownTags, op.Finished[share.At(at.Topic, at.Partition)])
+		topic.Partitions = append(topic.Partitions, p)
 	}
 	return r
 }

@@ -17,7 +17,14 @@ type Partitions struct{}
 
 // AlterOffsets reinitializes the share state of partitions at the given start offsets, creating the group if
 // necessary. The result is an Outcomes with a code for each partition.
-type AlterOffsets struct{ Partitions []TopicPartition }
+type AlterOffsets struct {
+	Partitions []TopicPartition
+	Finished   Deltas
+}
+
+// Deltas has, by the keys that At returns, the finished ranges with which partitions are initialized. Only
+// their leaders read them; see admintag.FinishedTag.
+type Deltas map[TopicPartition][]byte
 
 // DeleteOffsets deletes the group's share state for topics. The result is an Outcomes, which omits the topics
 // that had no state.
@@ -37,6 +44,7 @@ type StateOp struct {
 	Drop       bool  // true: delete the state; false: initialize it
 	Epoch      int32 // state epoch of an initialization
 	Partitions []TopicPartition
+	Finished   Deltas
 }
 
 // Outcomes holds the result of a StateOp for each partition. Its keys come from At and have no start offset.

@@ -217,7 +217,7 @@ func (g *Group) Alter(r AlterOffsets, topics Topics) uint64 {
 		next.Initializing = next.Initializing.Plus(records.PartitionsOf(more))
 		g.setShareState(next)
 	}
-	return g.stateOps.add(StateOp{Epoch: g.GroupEpoch, Partitions: r.Partitions})
+	return g.stateOps.add(StateOp{Epoch: g.GroupEpoch, Partitions: r.Partitions, Finished: r.Finished})
 }
 
 // DropTopics deletes the group's share state for topics. It returns the number of the StateOp, or 0 if there

@@ -86,10 +86,11 @@ func Supported() Ranges {
 //	11      mirrors; the copy state of topics and partitions
 //	12      recoveries of salvaged partitions; the losses of mirrored partitions;
 //	        preferred racks for leaders are applied
+//	13      the finished ranges of share groups are copied, and stored in cuts and backups
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
-const formatRead = 12
+const formatRead = 13
 
 // OldestFormat is the newest format that the previous release reads. Every member has to read it.
 const OldestFormat = 12

@@ -24,6 +24,7 @@ type groupScan struct {
 	*Node
 	image  *image.Image
 	before map[string]*manifest.Group // in the previous backup, by name
+	known  requests.Known             // nil if finished ranges are not wanted
 }
 
 // positions returns the groups with committed offsets, and whether some coordinator failed to list its
@@ -35,6 +36,10 @@ func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.M
 		return nil, false, nil // no group was ever used
 	}
 	c, shares := groupScan{Node: n, image: i, before: map[string]*manifest.Group{}}, map[string]bool{}
+	// A standby has read the ranges itself, and a node of the previous release could not read the backup.
+	if n.standby == nil && i.Reads(image.FinishedFormat) {
+		c.known = requests.Known{}
+	}
 	for at := range before.Groups {
 		one := &before.Groups[at]
 		c.before[string(one.Name)], shares[string(one.Name)] = one, one.Share
@@ -112,19 +117,19 @@ func firstOfEach(positions []manifest.Position) []manifest.Position {
 	return slices.CompactFunc(positions, func(a, b manifest.Position) bool { return order(a, b) == 0 })
 }
 
-// fetch returns the committed offsets of a consumer group, or the start offsets of a share group.
+// fetch returns the committed offsets of a consumer group, or the state of a share group.
 func (c *groupScan) fetch(ctx context.Context, name string, share bool,
 ) (positions []manifest.Position, complete bool) {
 	coordinator := c.Env.Coordinator(image.OffsetsTopic, name)
-	response, err := ask[kmsg.Response](ctx, c.Node, coordinator, requests.FetchOffsets(share, false, name))
-	groups := requests.FetchedOffsets(response, name)
+	response, err := ask[kmsg.Response](ctx, c.Node, coordinator, c.known.FetchOffsets(share, false, name))
+	groups := c.known.FetchedOffsets(response, name)
 	if err != nil || len(groups) != 1 {
 		return nil, false
 	}
 	complete = isFinal(groups[0].ErrorCode)
 	for _, p := range groups[0].Offsets {
 		complete = complete && (p.ErrorCode == 0 || !share && isFinal(p.ErrorCode))
-		one := manifest.Position{Topic: p.Topic.ID, Partition: p.Partition, Offset: p.Offset}
+		one := manifest.Position{Topic: p.Topic.ID, Partition: p.Partition, Offset: p.Offset, Finished: p.Finished}
 		if topic := c.image.Topic(p.Topic.Name); !share && topic != nil {
 			one.Topic = manifest.TopicID(topic.ID)
 		}

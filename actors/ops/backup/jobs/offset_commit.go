@@ -34,6 +34,10 @@ func (r *restore) commitAll(ctx context.Context, share bool) error {
 	groups := slices.DeleteFunc(slices.Clone(r.backup.Groups), func(g manifest.Group) bool {
 		return g.Share != share
 	})
+	if slices.ContainsFunc(groups, manifest.Group.HasFinished) && !r.Env.Image().Reads(image.FinishedFormat) {
+		r.note("Share groups deliver the finished jobs after their start offsets again, since some nodes are not " +
+			"upgraded.")
+	}
 	topics := map[manifest.TopicID]*Topic{}
 	for _, one := range r.report.Topics {
 		topics[one.source.ID] = one
@@ -64,7 +68,8 @@ func (r *restore) commitAll(ctx context.Context, share bool) error {
 	return err
 }
 
-// clamped clamps group offsets to the restored range of their partitions, and counts those that it changed.
+// clamped clamps group offsets and finished ranges to the restored range of their partitions, and counts the
+// offsets that it changed.
 func clamped(
 	positions []manifest.Position, topics map[manifest.TopicID]*Topic,
 ) (all []requests.GroupOffset, moved int) {
@@ -82,6 +87,7 @@ func clamped(
 			Topic: requests.Topic{Name: topic.Name}, Partition: one.Partition, Offset: one.Offset,
 			Metadata:    new(string(withTopicID(one.Metadata, one.Topic, topic.ID))),
 			LeaderEpoch: -1, // Those of the old cluster mean nothing here.
+			Finished:    one.Finished.Within(one.Offset, p.End),
 		})
 	}
 	return all, moved

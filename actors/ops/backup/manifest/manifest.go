@@ -1,9 +1,11 @@
 package manifest
 
 import (
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/finished"
 )
 
 // Manifest is the content of one backup. It does not reuse the types of the metadata image, so that a change
@@ -157,6 +159,13 @@ type Position struct {
 	Partition int32   `json:"partition"`
 	Offset    int64   `json:"offset"`
 	Metadata  []byte  `json:"metadata,omitempty"`
+	// Finished are the offsets after Offset that a share group does not deliver again.
+	Finished finished.Ranges `json:"finished,omitempty"`
+}
+
+// HasFinished reports whether some position of the group has finished ranges.
+func (g Group) HasFinished() bool {
+	return slices.ContainsFunc(g.Positions, func(at Position) bool { return at.Finished != "" })
 }
 
 // Users returns how many users have credentials.

@@ -236,9 +236,10 @@ func (r *returnToCut) checkBusy(*kit.Context) error {
 		return r.offerAsIs(fmt.Errorf("these groups have members here, and cannot go back to the cut; stop them "+
 			"first: %s", api.Few(busy)))
 	}
-	if len(r.rewind.Busy) > 0 {
+	if r.changed.Notes = nil; len(r.rewind.Busy) > 0 {
 		r.changed.Notes = []string{"These groups have members here, and do not go back to the cut: " +
 			api.Few(r.rewind.Busy) + "."}
 	}
+	r.changed.Notes = r.rewind.NotePartial(r.changed.Notes)
 	return nil
 }

@@ -26,7 +26,8 @@ import (
 func (w *change) beginDrill() steps.Step {
 	topics := w.following()
 	groups, ends := site.Groups{}, site.Offsets{}
-	measure := repeat(steps.Together(w.local.Groups(groups), w.local.Measure(site.PlacesOf(topics...), ends)),
+	read := w.local.Groups(groups, groups.Known())
+	measure := repeat(steps.Together(read, w.local.Measure(site.PlacesOf(topics...), ends)),
 		func(bool) error {
 			for name, group := range kit.InOrder(groups) {
 				if group.Err != nil {
@@ -161,6 +162,7 @@ func (d *discard) checkBusy(*kit.Context) error {
 		d.changed.Notes = []string{"These groups have run here since before the drill, and keep their offsets: " +
 			api.Few(d.rewind.Busy) + "."}
 	}
+	d.changed.Notes = d.rewind.NotePartial(d.changed.Notes)
 	return nil
 }
 

@@ -68,7 +68,7 @@ func (w *change) storeOffsets(topics []*image.Topic, groups site.Groups) steps.S
 }
 
 func (w *change) store(key string, groups []cuts.Group) steps.Step {
-	value, err := cuts.Encode(&cuts.Cut{Groups: groups})
+	value, err := cuts.Encode(new(cuts.Cut{Groups: groups}.Fitted(w.local.Image())))
 	if err != nil {
 		return steps.Fail(fmt.Errorf("the drill is too large: %w", err))
 	}

@@ -63,7 +63,7 @@ func (s Source) probe(probes []*Group) steps.Step {
 		byName[probe.Name] = probe
 	}
 	return steps.InOrder(steps.Each(probes, Parallel, s.Find),
-		func(c *kit.Context, done steps.Done) { s.Fetch(byName, false)(c, done) })
+		func(c *kit.Context, done steps.Done) { s.Fetch(byName, false, nil)(c, done) })
 }
 
 // withCoordinators returns the brokers of a survey and those that have answered a probe since.

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/internal/finished"
 	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -34,10 +35,27 @@ type Committed struct {
 	Offset   int64
 	Epoch    int32
 	Metadata string
+	Finished finished.Ranges // after the start offset of a share group, if they were asked for
+}
+
+// Done returns the offsets that a share group does not deliver: the finished ones, and all before its start.
+func (c Committed) Done() finished.Ranges {
+	return finished.Of(append(c.Finished.List(), finished.Range{End: c.Offset})...)
 }
 
 // Groups has groups by their names.
 type Groups map[string]*Group
+
+// Known returns the finished ranges of the groups. The result is not nil.
+func (g Groups) Known() requests.Known {
+	known := requests.Known{}
+	for name, group := range g {
+		for place, committed := range group.Offsets {
+			known.Add(name, place.Topic, place.Partition, committed.Finished)
+		}
+	}
+	return known
+}
 
 // The versions of requests to the brokers of this cluster.
 const (
@@ -102,20 +120,20 @@ func (g Groups) batches() (all [][]*Group) {
 	return all
 }
 
-func offsetsRequest(batch []*Group, stable bool) kmsg.Request {
+func offsetsRequest(batch []*Group, stable bool, known requests.Known) kmsg.Request {
 	var names []string
 	for _, group := range batch {
 		names = append(names, group.Name)
 	}
-	return requests.FetchOffsets(batch[0].Share, stable, names...)
+	return known.FetchOffsets(batch[0].Share, stable, names...)
 }
 
 // takeOffsets fills in the groups of a batch from the outcome of its request.
-func (g Groups) takeOffsets(batch []*Group, response kmsg.Response, err error) {
+func (g Groups) takeOffsets(batch []*Group, known requests.Known, response kmsg.Response, err error) {
 	for _, group := range batch {
 		group.Offsets, group.Err = map[Place]Committed{}, cmp.Or(err, errNotInResponse)
 	}
-	for _, answer := range requests.FetchedOffsets(response, batch[0].Name) {
+	for _, answer := range known.FetchedOffsets(response, batch[0].Name) {
 		group := g[answer.Group]
 		if group == nil || group.Offsets == nil {
 			continue
@@ -138,15 +156,16 @@ func (g *Group) add(p requests.GroupOffset) {
 	}
 	g.Err = cmp.Or(g.Err, kafkaclient.ErrorOf(p.ErrorCode, nil))
 	if p.ErrorCode == 0 && p.Offset >= 0 {
-		g.Offsets[place] = Committed{p.Offset, p.LeaderEpoch, *cmp.Or(p.Metadata, new(""))}
+		g.Offsets[place] = Committed{p.Offset, p.LeaderEpoch, *cmp.Or(p.Metadata, new("")), p.Finished}
 	}
 }
 
 // Fetch returns the step that fills in the offsets of groups, or their errors. It never fails. With
-// stable, it also finds Group.Unstable, except before Kafka 2.5.
-func (s Source) Fetch(groups Groups, stable bool) steps.Step {
+// stable, it also finds Group.Unstable, except before Kafka 2.5. Unless known is nil, it also finds
+// Committed.Finished.
+func (s Source) Fetch(groups Groups, stable bool, known requests.Known) steps.Step {
 	return steps.Each(groups.batches(), Parallel, func(c *kit.Context, batch []*Group, done steps.Done) {
-		call := kafkaclient.Call{Address: batch[0].coordinator, Request: offsetsRequest(batch, stable)}
+		call := kafkaclient.Call{Address: batch[0].coordinator, Request: offsetsRequest(batch, stable, known)}
 		if !batch[0].Share {
 			call.Lowest, call.Highest = 8, requests.OffsetFetchVersion
 		}
@@ -155,7 +174,7 @@ func (s Source) Fetch(groups Groups, stable bool) steps.Step {
 				s.fetchSingly(groups, batch, stable)(c, done)
 				return
 			}
-			groups.takeOffsets(batch, response, err)
+			groups.takeOffsets(batch, known, response, err)
 			done(c, nil)
 		})
 	})
@@ -167,14 +186,15 @@ func (s Source) fetchSingly(groups Groups, batch []*Group, stable bool) steps.St
 		request := &kmsg.OffsetFetchRequest{Group: group.Name, RequireStable: stable}
 		call := kafkaclient.Call{Address: group.coordinator, Request: request, Lowest: 5, Highest: 7}
 		Send(c, s, call, func(c *kit.Context, response kmsg.Response, err error) {
-			groups.takeOffsets([]*Group{group}, response, err)
+			groups.takeOffsets([]*Group{group}, nil, response, err)
 			done(c, nil)
 		})
 	})
 }
 
-// Groups returns the step that puts the groups of this cluster into found, with their offsets.
-func (l Local) Groups(found Groups) steps.Step {
+// Groups returns the step that puts the groups of this cluster into found, with their offsets. Unless known is
+// nil, it also finds Committed.Finished.
+func (l Local) Groups(found Groups, known requests.Known) steps.Step {
 	leaders := map[int32]bool{}
 	if topic := l.Image().Topic(image.OffsetsTopic); topic != nil {
 		for index := range topic.Partitions {
@@ -191,9 +211,9 @@ func (l Local) Groups(found Groups) steps.Step {
 		})
 	}
 	fetch := func(c *kit.Context, batch []*Group, done steps.Done) {
-		request := offsetsRequest(batch, false)
+		request := offsetsRequest(batch, false, known)
 		AskBroker(c, l, batch[0].node, request, func(c *kit.Context, r kmsg.Response, err error) {
-			found.takeOffsets(batch, r, err)
+			found.takeOffsets(batch, known, r, err)
 			done(c, nil)
 		})
 	}

@@ -39,7 +39,7 @@ func (r *round) syncACLs(c *kit.Context, done steps.Done) {
 			r.applyACLs(c, there, nil, done)
 		default:
 			groups := site.Groups{}
-			r.local.Groups(groups)(c, func(c *kit.Context, err error) {
+			r.local.Groups(groups, nil)(c, func(c *kit.Context, err error) {
 				if err != nil { // A coordinator without a leader must not hold up a new DENY.
 					groups = nil
 				}

@@ -57,6 +57,7 @@ type Actor struct {
 	catchUps      map[int64]*catchUp         // the promotions, by their deadlines
 	unsealed      map[image.TopicID]uint64   // the attempt after which the source's topic was found open
 
+	sourceGroups    site.Groups            // as the last comparison has read them
 	held            *offsetSnapshot        // the oldest offsets that wait for records, or nil
 	offsetsAsOf     time.Time              // when the newest offsets that did not have to wait were read
 	idle            map[site.Place]idleEnd // the partitions that offsets wait for

@@ -146,13 +146,32 @@ func (r *round) takeCut(c *kit.Context, done steps.Done) {
 			return
 		}
 	}
+	before := r.sourceGroups
 	r.source.Cut(c, cuts.Request{Topics: r.mirror.Topics, Except: r.mirror.Except},
 		func(c *kit.Context, cut *cuts.Cut, err error) {
 			if cut.At, k.pending = asked.UnixMilli(), cut; !api.Copies(&r.mirror, api.Groups) {
 				cut.Groups = nil
 			}
+			addFinished(cut, before)
 			done(c, err)
 		})
+}
+
+// addFinished gives the share groups of a cut the ranges that the source had just before it, which spares
+// sending them again with every cut. A group whose start offset has gone back since was reset, and gets none.
+func addFinished(cut *cuts.Cut, before site.Groups) {
+	for i := range cut.Groups {
+		group := &cut.Groups[i]
+		read := before[string(group.Name)]
+		if group.Partial = group.Share && (read == nil || read.Err != nil); group.Partial || !group.Share {
+			continue
+		}
+		for j, at := range group.Offsets {
+			if was := read.Offsets[site.Place{Topic: at.Topic, Partition: at.Partition}]; was.Offset <= at.Offset {
+				group.Offsets[j].Finished = was.Finished.From(at.Offset)
+			}
+		}
+	}
 }
 
 // copiesOf returns the topics that follow those of a cut. isComplete is false while one is not created.
@@ -268,7 +287,7 @@ func (r *round) checkCompaction(c *kit.Context, done steps.Done) {
 func (r *round) storeCut(topics []*image.Topic, ends site.Offsets) steps.Step {
 	return func(c *kit.Context, done steps.Done) {
 		k, current := &r.cuts, r.local.Image()
-		cut := localCut(k.pending, topics, ends)
+		cut := localCut(k.pending, topics, ends).Fitted(current)
 		timeless, err := cuts.Encode(&cut)
 		cut.At = k.pending.At
 		value, _ := cuts.Encode(&cut) // A few more bytes do no harm.
@@ -315,7 +334,7 @@ func localCut(source *cuts.Cut, topics []*image.Topic, ends site.Offsets) cuts.C
 		cut.Topics[topic.Name], byName[topic.Name] = kept, topic
 	}
 	for _, group := range source.Groups {
-		kept := cuts.Group{Name: group.Name, Share: group.Share}
+		kept := cuts.Group{Name: group.Name, Share: group.Share, Partial: group.Partial}
 		for _, at := range group.Offsets {
 			if topic := byName[at.Topic]; topic != nil {
 				at.Metadata = []byte(translated(site.Committed{Metadata: string(at.Metadata)}, topic).Metadata)

@@ -35,7 +35,8 @@ type groupChange struct {
 	share  bool
 	commit map[site.Place]site.Committed
 	remove []site.Place
-	passed bool // A consumer of this cluster has committed more than the source has.
+	before map[site.Place]site.Committed // what the group has here, if that was read with its finished ranges
+	passed bool                          // A consumer of this cluster has committed more than the source has.
 }
 
 // groupSync is the comparison of the groups in one round.
@@ -82,9 +83,10 @@ func (r *round) compareGroups() (*groupSync, steps.Step) {
 	if len(r.promoting) > 0 { // No later round copies a group that this list lacks.
 		list = r.source.ListAll(r.sourceHasGroups, g.there)
 	}
+	known := r.sourceGroups.Known() // The copy has nearly the same ranges.
 	return g, steps.InOrder(
-		r.local.Groups(g.here), steps.Catch(list, g.tolerate), g.findUnlisted,
-		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there, len(r.promoting) > 0)(c, done) },
+		r.local.Groups(g.here, known), steps.Catch(list, g.tolerate), g.findUnlisted,
+		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there, len(r.promoting) > 0, known)(c, done) },
 		steps.Now(g.plan),
 	)
 }
@@ -120,6 +122,10 @@ func (g *groupSync) copiedPlaces(local *site.Group) (places []site.Place) {
 // plan finds the offsets that differ.
 func (g *groupSync) plan(*kit.Context) error {
 	var active, passed []string
+	g.sourceGroups = g.there
+	if !g.local.Image().Reads(image.FinishedFormat) {
+		g.dropFinished()
+	}
 	for name, source := range kit.InOrder(g.there) {
 		local := cmp.Or(g.here[name], &site.Group{Share: source.Share})
 		if err := cmp.Or(source.Err, local.Err); err != nil {
@@ -150,8 +156,25 @@ func (g *groupSync) plan(*kit.Context) error {
 	return nil
 }
 
+// dropFinished leaves only the start offsets of share groups, for a cluster that takes no more.
+func (g *groupSync) dropFinished() {
+	names := map[string]bool{}
+	for name, source := range g.there {
+		for place, wanted := range source.Offsets {
+			if wanted.Finished != "" && g.mirrored[place.Topic] != nil {
+				wanted.Finished = ""
+				source.Offsets[place], names[name] = wanted, true
+			}
+		}
+	}
+	g.notes = api.AppendNote(g.notes, "Until all nodes are upgraded, these share groups get only their start "+
+		"offsets, and would deliver finished jobs again: ", slices.Sorted(maps.Keys(names)))
+}
+
 func (g *groupSync) compare(source, local *site.Group) groupChange {
-	change := groupChange{name: source.Name, share: source.Share, commit: map[site.Place]site.Committed{}}
+	change := groupChange{
+		name: source.Name, share: source.Share, commit: map[site.Place]site.Committed{}, before: local.Offsets,
+	}
 	for place, wanted := range source.Offsets {
 		topic := g.mirrored[place.Topic]
 		if _, exists := topic.Partition(place.Partition); !exists {
@@ -164,7 +187,8 @@ func (g *groupSync) compare(source, local *site.Group) groupChange {
 			now.Offset = -1
 		}
 		wanted = translated(wanted, topic)
-		differs := wanted.Offset != now.Offset || copied && wanted.Metadata != now.Metadata
+		differs := wanted.Offset != now.Offset || wanted.Finished != now.Finished ||
+			copied && wanted.Metadata != now.Metadata
 		action := rules.DecideOffset(wanted.Offset, now.Offset, copied)
 		if differs && action == rules.CommitOffset {
 			change.commit[place] = wanted
@@ -188,14 +212,13 @@ func translated(committed site.Committed, topic *image.Topic) site.Committed {
 	return committed
 }
 
-// apply caps each offset at the end of the copy. A consumer would be reset by an offset beyond it, or miss
-// the first records after a failover.
+// apply caps each offset and its finished ranges at the end of the copy. A consumer would be reset by an
+// offset beyond it, or miss the first records after a failover.
 func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
 	follows := func(place site.Place) bool { // After a failover, the offset may be a consumer's.
 		topic := g.local.Image().Topic(place.Topic)
 		return topic != nil && topic.Copy.Follows() && !topic.Copy.Paused
 	}
-	local := cmp.Or(g.here[change.name], new(site.Group)).Offsets
 	for place, wanted := range kit.InOrderOf(maps.Clone(change.commit), site.Place.Compare) {
 		end := g.ends.Of(place)
 		if delete(change.commit, place); end.Err != nil {
@@ -205,8 +228,12 @@ func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
 		if wanted.Epoch = records.MirroredEpoch; !planted.UncappedGroupOffsets {
 			wanted.Offset = min(wanted.Offset, int64(end.At))
 		}
-		now, has := local[place]
-		if !follows(place) || has && now.Offset == wanted.Offset && now.Metadata == wanted.Metadata {
+		now, has := change.before[place]
+		wanted.Finished = wanted.Finished.Within(wanted.Offset, int64(end.At))
+		if end.Copy == nil || end.Copy.State.Phase != image.Following { // The source may have other records.
+			wanted.Finished = wanted.Finished.Common(now.Done())
+		}
+		if now.Epoch = wanted.Epoch; !follows(place) || has && now == wanted {
 			continue
 		}
 		if change.commit[place] = wanted; change.share {

@@ -21,7 +21,7 @@ import (
 // For example, a job reads 200 orders, writes an invoice for each, and then commits. The link has carried all
 // orders, but only 20 invoices. If the standby had the offset, 180 orders would never be processed after a
 // failover. Nobody knows which topics a group writes, so an offset waits for all partitions of the mirror. An
-// offset that goes back waits for nothing.
+// offset that goes back waits for nothing. Finished ranges of share groups wait like offsets that advance.
 //
 // The offsets of a transaction can be visible before its markers in other partitions are written. So a copy
 // needs the end of each transaction that was open. One that stays open has committed no offset, and for that
@@ -128,7 +128,9 @@ func (g *groupSync) finalTopics() map[string]bool {
 
 func (g *groupSync) waitsForOutput(change *groupChange, place site.Place, isFinal map[string]bool) bool {
 	now, has := g.offsetHere(change.name, place)
-	return (!has || change.commit[place].Offset > now.Offset) && !isFinal[place.Topic]
+	wanted := change.commit[place]
+	advances := !has || wanted.Offset > now.Offset || wanted.Finished.Without(now.Done()) != ""
+	return advances && !isFinal[place.Topic]
 }
 
 func (g *groupSync) offsetHere(group string, place site.Place) (site.Committed, bool) {
@@ -231,15 +233,24 @@ func (g *groupSync) chooseOffsets(now time.Time, newest *offsetSnapshot, places 
 			g.holdsOffsets = true
 			older, isReached := cmp.Or(reached[change.name], new(site.Group)).Offsets[place]
 			here, has := g.offsetHere(change.name, place)
+			allowed := wanted
 			switch end := g.ends.Of(place); {
-			case isReached && older.Offset >= wanted.Offset:
+			case isReached && older.Offset >= wanted.Offset, has && here.Offset >= wanted.Offset:
 			case isReached && (!has || older.Offset > here.Offset):
-				change.commit[place] = translated(older, g.mirrored[place.Topic])
+				allowed = translated(older, g.mirrored[place.Topic])
 			case !has && isSlow && end.Copy != nil: // Without an offset, a consumer may begin at the end.
-				change.commit[place] = site.Committed{Offset: min(int64(end.Copy.Start), wanted.Offset)}
+				allowed = site.Committed{Offset: min(int64(end.Copy.Start), wanted.Offset)}
+			case has && change.share:
+				allowed = here
 			default:
 				delete(change.commit, place)
+				continue
 			}
+			if change.share {
+				done := wanted.Done()
+				allowed.Finished = done.Without(done.Without(here.Done()).Without(older.Done())).From(allowed.Offset)
+			}
+			change.commit[place] = allowed
 		}
 	}
 }

@@ -35,7 +35,7 @@ func RememberGroups(local site.Local, topics []*image.Topic) steps.Step {
 			return
 		}
 		here, known := site.Groups{}, ownership{}
-		steps.InOrder(local.Groups(here), func(c *kit.Context, done steps.Done) {
+		steps.InOrder(local.Groups(here, nil), func(c *kit.Context, done steps.Done) {
 			for name, group := range here {
 				for place := range group.Offsets {
 					if mirror := mirrors[place.Topic]; mirror != "" {
@@ -75,7 +75,7 @@ func (o *OffsetReturn) Apply(local site.Local, source site.Source, brokers []str
 	var attempt func(c *kit.Context, left int, done steps.Done)
 	attempt = func(c *kit.Context, left int, done steps.Done) {
 		here := site.Groups{}
-		local.Groups(here)(c, func(c *kit.Context, err error) {
+		local.Groups(here, nil)(c, func(c *kit.Context, err error) {
 			changes := o.plan(here)
 			for _, group := range here {
 				err = cmp.Or(err, group.Err)
@@ -91,7 +91,7 @@ func (o *OffsetReturn) Apply(local site.Local, source site.Source, brokers []str
 	}
 	return func(c *kit.Context, done steps.Done) {
 		source.List(brokers, o.there)(c, func(c *kit.Context, _ error) {
-			source.Fetch(o.there, false)(c, func(c *kit.Context, _ error) { attempt(c, returnAttempts, done) })
+			source.Fetch(o.there, false, nil)(c, func(c *kit.Context, _ error) { attempt(c, returnAttempts, done) })
 		})
 	}
 }

@@ -3,6 +3,8 @@ package syncer
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -11,6 +13,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/request/cuts"
@@ -54,8 +58,8 @@ func IsOwn(_ string, _ site.Place, committed site.Committed) bool {
 
 // plan returns the changes that the consumer groups still need, or else those of the share groups. A group
 // with members takes none.
-func (w *Rewind) plan(here site.Groups, shares bool) (changes []groupChange) {
-	wanted := w.wanted(here)
+func (w *Rewind) plan(local site.Local, here site.Groups, shares bool) (changes []groupChange) {
+	wanted := w.wanted(here, local.Image().Reads(image.FinishedFormat))
 	w.Busy, w.Ahead = nil, nil
 	for name, group := range kit.InOrder(here) {
 		change := w.compare(group, wanted[name])
@@ -73,15 +77,19 @@ func (w *Rewind) plan(here site.Groups, shares bool) (changes []groupChange) {
 }
 
 // wanted returns the offsets to go back to by their groups, and adds the groups that are gone to here.
-func (w *Rewind) wanted(here site.Groups) map[string]map[site.Place]site.Committed {
+func (w *Rewind) wanted(here site.Groups, withFinished bool) map[string]map[site.Place]site.Committed {
 	wanted := map[string]map[site.Place]site.Committed{}
 	for _, group := range w.Groups {
 		name := string(group.Name)
 		for _, at := range group.Offsets {
 			place := site.Place{Topic: at.Topic, Partition: at.Partition}
 			offset := site.Committed{Offset: at.Offset, Epoch: records.MirroredEpoch, Metadata: string(at.Metadata)}
+			if withFinished {
+				offset.Finished = at.Finished
+			}
 			if end, goesBack := w.Ends[place]; goesBack {
 				offset.Offset = min(offset.Offset, int64(end))
+				offset.Finished = offset.Finished.Within(offset.Offset, int64(end))
 			} else if !w.Inputs[place.Topic] {
 				continue
 			}
@@ -116,7 +124,8 @@ func (w *Rewind) compare(group *site.Group, wanted map[site.Place]site.Committed
 		}
 		switch {
 		case !has:
-		case group.Share && now.Offset == offset.Offset, now == offset, w.Inputs[place.Topic] && !isOwn:
+		case group.Share && now.Offset == offset.Offset && now.Finished == offset.Finished,
+			now == offset, w.Inputs[place.Topic] && !isOwn:
 			continue
 		case isOwn && now.Offset > offset.Offset:
 			offset.Epoch = -1 // A coordinator takes no lower offset from a mirror, so this takes two commits.
@@ -140,11 +149,23 @@ func (w *Rewind) compare(group *site.Group, wanted map[site.Place]site.Committed
 	return change
 }
 
+// NotePartial adds a note on the share groups that lack finished ranges after they have gone back.
+func (w *Rewind) NotePartial(notes []string) []string {
+	names := map[string]bool{}
+	for _, group := range w.Groups {
+		if group.Partial {
+			names[string(group.Name)] = true
+		}
+	}
+	return api.AppendNote(notes, "These share groups may deliver finished jobs again, since not all their "+
+		"finished ranges could be stored: ", slices.Sorted(maps.Keys(names)))
+}
+
 // Check returns the step that only sets Busy and Ahead.
 func (w *Rewind) Check(local site.Local) steps.Step {
 	here := site.Groups{}
-	return steps.InOrder(local.Groups(here), steps.Now(func(*kit.Context) error {
-		w.plan(here, false)
+	return steps.InOrder(local.Groups(here, requests.Known{}), steps.Now(func(*kit.Context) error {
+		w.plan(local, here, false)
 		return nil
 	}))
 }
@@ -155,14 +176,14 @@ func (w *Rewind) Apply(local site.Local, shares bool) steps.Step {
 	var attempt func(*kit.Context, int, error, steps.Done)
 	attempt = func(c *kit.Context, left int, refusal error, done steps.Done) {
 		here := site.Groups{}
-		local.Groups(here)(c, func(c *kit.Context, err error) {
+		local.Groups(here, requests.Known{})(c, func(c *kit.Context, err error) {
 			for name, group := range kit.InOrder(here) {
 				if group.Err != nil {
 					err = cmp.Or(err, fmt.Errorf("group %s: %w", name, group.Err))
 					delete(here, name)
 				}
 			}
-			changes := w.plan(here, shares)
+			changes := w.plan(local, here, shares)
 			if len(changes) > 0 {
 				err = cmp.Or(err, refusal, fmt.Errorf("group %s has not taken its offsets", changes[0].name))
 			}
@@ -188,6 +209,7 @@ func sendChange(local site.Local, change groupChange) steps.Step {
 		offsets = append(offsets, requests.GroupOffset{
 			Topic: requests.Topic{Name: place.Topic}, Partition: place.Partition,
 			Offset: wanted.Offset, LeaderEpoch: wanted.Epoch, Metadata: &wanted.Metadata,
+			Finished: wanted.Finished, Replaces: change.before[place].Finished,
 		})
 	}
 	var changes []kmsg.Request
@@ -218,7 +240,7 @@ func OffsetsOf(groups site.Groups, isMeant func(topic string) bool) (all []cuts.
 				kept.Resident = kept.Resident || isOwn && group.HasMembers
 				kept.Offsets = append(kept.Offsets, cuts.Offset{
 					Topic: place.Topic, Partition: place.Partition, Offset: committed.Offset,
-					Metadata: []byte(committed.Metadata), Own: isOwn,
+					Metadata: []byte(committed.Metadata), Own: isOwn, Finished: committed.Finished,
 				})
 			}
 		}

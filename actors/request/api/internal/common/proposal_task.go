@@ -43,12 +43,21 @@ func (p *ProposalTask) Start(q *call.Questions) {
 			item.Code = protocol.NotLeaderOrFollower
 			continue
 		}
-		item.Code = protocol.RequestTimedOut
-		token := q.Ask(item.Replica.Core, func(replyTo kit.Address, token uint64) kit.Request {
-			return group.Propose{Request: item.Request, ReplyTo: replyTo, Token: token}
-		})
-		p.byToken[token] = i
+		p.propose(q, i, item.Request)
 	}
+}
+
+// Continue follows the proposal that was sent with token by another, whose outcome replaces its own.
+func (p *ProposalTask) Continue(q *call.Questions, token uint64, request any) {
+	p.propose(q, p.byToken[token], request)
+}
+
+func (p *ProposalTask) propose(q *call.Questions, index int, request any) {
+	p.Items[index].Code = protocol.RequestTimedOut
+	token := q.Ask(p.Items[index].Replica.Core, func(replyTo kit.Address, token uint64) kit.Request {
+		return group.Propose{Request: request, ReplyTo: replyTo, Token: token}
+	})
+	p.byToken[token] = index
 }
 
 // Answer implements call.Task.

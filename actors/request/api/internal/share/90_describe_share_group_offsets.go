@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -27,12 +28,20 @@ import (
 //	1    the lag (KIP-1226)
 //
 // The group coordinator knows which partitions have state for the group. The leaders of those partitions know
-// the share-partition start offsets and the end offsets.
+// the share-partition start offsets and the end offsets. With admintag.AskFinishedTag on a group, they send
+// its finished ranges too.
 func DescribeShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
-	return &shareOffsets{
+	s := &shareOffsets{
 		env: env, client: client, request: r.Body.(*kmsg.DescribeShareGroupOffsetsRequest), image: env.Image(),
-		asked: map[uint64]int{},
+		asked: map[uint64]int{}, digests: map[int]admintag.Digests{},
 	}
+	for i := range s.request.Groups {
+		var digests admintag.Digests
+		if admintag.AskFinishedTag.Read(&s.request.Groups[i].UnknownTags, &digests) {
+			s.digests[i] = digests
+		}
+	}
+	return s
 }
 
 // shareOffsets is the task of a DescribeShareGroupOffsets request.
@@ -46,7 +55,8 @@ type shareOffsets struct {
 	request *kmsg.DescribeShareGroupOffsetsRequest
 	image   *image.Image
 	groups  []sharePositions
-	asked   map[uint64]int // index into groups, by token
+	asked   map[uint64]int           // index into groups, by token
+	digests map[int]admintag.Digests // by index into groups, for those whose finished ranges are asked for
 }
 
 // sharePositions collects the replies about one share group.
@@ -136,6 +146,7 @@ func (s *shareOffsets) wanted(group int) []kmsg.DescribeShareGroupOffsetsRequest
 // askLeaders sends each leader one pair of requests for all wanted partitions that it leads.
 func (s *shareOffsets) askLeaders(q *call.Questions, group int) {
 	one, byNode := &s.groups[group], map[int32]*leaderRequests{}
+	digests, asksFinished := s.digests[group]
 	for _, asked := range s.wanted(group) {
 		topic := s.image.Topic(asked.Topic)
 		if topic == nil || !s.env.May(s.client, acl.Describe, acl.Topic(asked.Topic)) {
@@ -148,9 +159,9 @@ func (s *shareOffsets) askLeaders(q *call.Questions, group int) {
 				continue
 			}
 			if byNode[node] == nil {
-				byNode[node] = newLeaderRequests(one.Key)
+				byNode[node] = newLeaderRequests(one.Key, asksFinished)
 			}
-			byNode[node].add(topic, index)
+			byNode[node].add(topic, index, digests[topic.Name][index])
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
@@ -175,19 +186,24 @@ type leaderRequests struct {
 // listOffsetsVersion is the version of ListOffsets that is sent to leaders.
 const listOffsetsVersion = 8
 
-func newLeaderRequests(group string) *leaderRequests {
+func newLeaderRequests(group string, asksFinished bool) *leaderRequests {
 	ends := requests.ListOffsets(requests.ReadUncommitted)
 	ends.Version = listOffsetsVersion
-	return &leaderRequests{&kmsg.ReadShareGroupStateSummaryRequest{Version: 1, GroupID: group}, ends}
+	state := &kmsg.ReadShareGroupStateSummaryRequest{Version: 1, GroupID: group}
+	if asksFinished {
+		admintag.AskFinishedTag.Set(&state.UnknownTags, nil)
+	}
+	return &leaderRequests{state, ends}
 }
 
-func (l *leaderRequests) add(topic *image.Topic, index int32) {
+func (l *leaderRequests) add(topic *image.Topic, index int32, digest []byte) {
 	if requests.AddListed(l.ends, topic.Name, index, requests.LogEnd); len(l.state.Topics) < len(l.ends.Topics) {
 		l.state.Topics = append(l.state.Topics, kmsg.ReadShareGroupStateSummaryRequestTopic{TopicID: topic.ID})
 	}
 	last := &l.state.Topics[len(l.state.Topics)-1]
-	last.Partitions = append(last.Partitions,
-		kmsg.ReadShareGroupStateSummaryRequestTopicPartition{Partition: index, LeaderEpoch: -1})
+	p := kmsg.ReadShareGroupStateSummaryRequestTopicPartition{Partition: index, LeaderEpoch: -1}
+	admintag.DigestTag.Set(&p.UnknownTags, digest)
+	last.Partitions = append(last.Partitions, p)
 }
 
 // Response implements call.Task.
@@ -247,6 +263,7 @@ func (g *sharePositions) position(at share.TopicPartition,
 		return
 	}
 	to.StartOffset, to.LeaderEpoch = state.StartOffset, state.LeaderEpoch
+	admintag.FinishedTag.Set(&to.UnknownTags, admintag.FinishedTag.Read(&state.UnknownTags))
 	end, known := g.ends[at]
 	if known && state.StartOffset >= 0 && state.DeliveryCompleteCount >= 0 {
 		to.Lag = max(0, end-state.StartOffset-int64(state.DeliveryCompleteCount))

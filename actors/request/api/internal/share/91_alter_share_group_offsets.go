@@ -1,34 +1,45 @@
 package share
 
 import (
+	"bytes"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/share"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
 // AlterShareGroupOffsets, version 0 (KIP-932): resets the start offsets of an empty share group, and creates
-// the group if it does not exist.
+// the group if it does not exist. With admintag.FinishedTag a partition gets finished ranges too, once all
+// brokers know that tag.
 func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterShareGroupOffsetsRequest)
-	task, image := common.NewGroupsTask(env, client), env.Image()
+	task, current := common.NewGroupsTask(env, client), env.Image()
+	deltas, takesFinished := share.Deltas{}, current.Reads(image.FinishedFormat)
 	starts, codes := map[share.TopicPartition]int64{}, share.Outcomes{}
 	for i := range body.Topics {
-		topic := image.Topic(body.Topics[i].Topic)
+		topic := current.Topic(body.Topics[i].Topic)
 		refused := env.Refusal(client, acl.Read, acl.Topic(body.Topics[i].Topic))
 		for _, p := range body.Topics[i].Partitions {
 			_, exists := topic.Partition(p.Partition)
-			if refused == protocol.None && exists && p.StartOffset >= -1 {
-				starts[share.At(topic.ID, p.Partition)] = p.StartOffset
+			if refused != protocol.None || !exists || p.StartOffset < -1 {
+				continue
+			}
+			at := share.At(topic.ID, p.Partition)
+			starts[at] = p.StartOffset
+			if delta := admintag.FinishedTag.Read(&p.UnknownTags); len(delta) > 0 && takesFinished {
+				deltas[at] = bytes.Clone(delta)
 			}
 		}
 	}
 	one := newGroupCall(env, client, body.GroupID, acl.Read,
-		share.AlterOffsets{Partitions: sortedPartitions(starts)})
+		share.AlterOffsets{Partitions: sortedPartitions(starts), Finished: deltas})
 	if len(starts) == 0 && one.Body != nil {
 		one.Body = nil // there is nothing to ask
 	}
@@ -38,6 +49,9 @@ func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol
 		response.ErrorCode, response.ErrorMessage = int16(items[0].Code), errorMessage(&items[0])
 		if response.ErrorCode != 0 {
 			return response
+		}
+		if len(deltas) > 0 {
+			admintag.TakesFinishedTag.Set(&response.UnknownTags, nil)
 		}
 		if outcomes, is := items[0].Result.(share.Outcomes); is {
 			codes = outcomes

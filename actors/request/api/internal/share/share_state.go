@@ -82,11 +82,14 @@ func (s *stateTask) Answer(q *call.Questions, reply any) {
 	inited, begins := proposed.Result.(partition.SharesInited)
 	_, deleted := proposed.Result.(partition.SharesDeleted)
 	if deleted || begins && !inited.Before {
-		replica := s.Item(proposed.Token).Replica
-		s.Env.Shares.Tell(sharepartition.Reload{Key: sharepartition.Key{
-			Group: s.group, Topic: replica.TopicID, Partition: replica.Partition,
-		}})
+		s.reload(s.Item(proposed.Token).Replica)
 	}
+}
+
+func (s *stateTask) reload(replica *partition.Replica) {
+	s.Env.Shares.Tell(sharepartition.Reload{Key: sharepartition.Key{
+		Group: s.group, Topic: replica.TopicID, Partition: replica.Partition,
+	}})
 }
 
 // Response implements call.Task.
