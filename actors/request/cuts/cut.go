@@ -112,7 +112,8 @@ func (m Take) Refuse(err error) { m.ReplyTo.Tell(Response{Error: err.Error()}) }
 
 const (
 	// A cut is stored in the oldest version that can hold it.
-	version, finishedVersion = "1", "2"
+	version         = "1"
+	finishedVersion = "2"
 	// MaxBytes bounds a stored cut, which is one command of the metadata log.
 	MaxBytes = 512 << 10
 )

@@ -21,6 +21,10 @@ func (c Cut) Fitted(current *image.Image) Cut {
 	if !current.Reads(image.FinishedFormat) {
 		return c.limited(0)
 	}
+	return c.fitted()
+}
+
+func (c Cut) fitted() Cut {
 	for {
 		most := 0
 		for _, group := range c.Groups {

@@ -23,6 +23,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/internal/finished"
 )
 
 // withLogins gives a single node a second listener, where users log in.
@@ -89,12 +90,7 @@ func (c *cluster) furnish() {
 	c.alter(kmsg.ConfigResourceTypeBroker, "", "message.max.bytes", "777777")
 	c.alter(kmsg.ConfigResourceTypeGroupConfig, "workers", "share.auto.offset.reset", "earliest")
 	c.alter(kmsg.ConfigResourceTypeClientMetrics, "all", "interval.ms", "123000")
-	shares := kmsg.AlterShareGroupOffsetsRequest{GroupID: "workers", Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
-		{Topic: "orders", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: 13}}},
-	}}
-	altered, err := shares.RequestWith(c.ctx, c.client)
-	c.must(err)
-	c.must(kerr.ErrorForCode(altered.ErrorCode))
+	c.finish("orders", 13, finished.Range{Start: 15, End: 17})
 }
 
 func annReads() *kadm.ACLBuilder {
@@ -115,12 +111,7 @@ func (c *cluster) isFurnished() {
 	c.hasConfig(kmsg.ConfigResourceTypeBroker, "", "message.max.bytes", "777777")
 	c.hasConfig(kmsg.ConfigResourceTypeGroupConfig, "workers", "share.auto.offset.reset", "earliest")
 	c.hasConfig(kmsg.ConfigResourceTypeClientMetrics, "all", "interval.ms", "123000")
-	r := kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "workers"}}}
-	shares, err := r.RequestWith(c.ctx, c.client)
-	c.must(err)
-	if got := shares.Groups[0].Topics; len(got) != 1 || got[0].Partitions[0].StartOffset != 13 {
-		c.t.Errorf("got %+v for the share group, want offset 13", got)
-	}
+	c.hasFinished("13 [{15 17}]")
 }
 
 func TestEverythingComesBack(t *testing.T) {

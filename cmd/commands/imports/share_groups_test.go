@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -8,6 +9,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/finished"
+	"github.com/chronik-go/chronik/internal/requests"
 )
 
 func (s side) startShareGroup(name, topic string, at int64) {
@@ -50,6 +53,31 @@ func TestShareGroupsKeepTheirStartOffsetsAndConfigs(t *testing.T) {
 			m.equal(m.to.configsOfGroups()["workers"], "map[share.isolation.level:read_uncommitted"+round.configs+"]")
 		}
 	})
+}
+
+func TestShareGroupsKeepTheirFinishedRanges(t *testing.T) {
+	testMove(t, func(m move) {
+		m.from.create("jobs")
+		m.from.put("jobs", 0, "a=1", "b=2", "c=3", "d=4", "e=5")
+		for _, ranges := range [][]finished.Range{{{Start: 2, End: 3}}, {{Start: 2, End: 5}}, {{Start: 4, End: 5}}, nil} {
+			var plan groupPlan
+			plan.commit.Add(kadm.Offset{Topic: "jobs", At: 1, Metadata: string(finished.Of(ranges...))})
+			m.from.must(m.from.changeShareStarts(m.from.ctx, &group{Name: "workers"}, plan))
+			m.imports(Command{})
+			got := offsetIn(m.to.shareStarts(m.to.ctx, "workers", requests.Known{}).Fetched, "jobs", 0)
+			m.equal(fmt.Sprint(got.At, finishedIn(got).List()), fmt.Sprint(1, ranges))
+		}
+	})
+}
+
+func TestFinishedRangesEndWithWhatWasCompared(t *testing.T) {
+	r := &run{shares: map[string]error{"workers": nil}}
+	r.Topics = []*work{{parts: []part{{compared: 4}}}}
+	var there kadm.OffsetResponses
+	there.Add(kadm.OffsetResponse{Offset: kadm.Offset{Metadata: string(finished.Of(finished.Range{Start: 2, End: 9}))}})
+	if got := finishedIn(r.planGroup("workers", there, nil).commit[""][0]).List(); fmt.Sprint(got) != "[{2 4}]" {
+		t.Errorf("got %v", got)
+	}
 }
 
 func TestAShareGroupWithUnknownStartOffsetsBeginsAtTheLogStart(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/finished"
 )
 
 var write = flag.Bool("write", false, "write the backup in testdata; only for a new version of the format")
@@ -73,8 +75,14 @@ func withCut() *Manifest {
 	return m
 }
 
+func withFinished() *Manifest {
+	m := withCut()
+	m.Groups[1].Positions = []Position{{Topic: m.Topics[0].ID, Offset: 7, Finished: finished.Of(finished.Range{Start: 9, End: 12})}}
+	return m
+}
+
 func TestABackupHasTheOldestVersionThatHoldsIt(t *testing.T) {
-	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords(), 3: withMembers(), 4: withCut()} {
+	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords(), 3: withMembers(), 4: withCut(), 5: withFinished()} {
 		if got := binary.BigEndian.Uint32(encoded(t, m)[atVersion:]); got != want {
 			t.Errorf("got version %d, want %d", got, want)
 		}
@@ -96,6 +104,8 @@ func TestABackupOfVersion2IsRead(t *testing.T) { isRead(t, "testdata/version-2.b
 func TestABackupOfVersion3IsRead(t *testing.T) { isRead(t, "testdata/version-3.backup", withMembers) }
 
 func TestABackupOfVersion4IsRead(t *testing.T) { isRead(t, "testdata/version-4.backup", withCut) }
+
+func TestABackupOfVersion5IsRead(t *testing.T) { isRead(t, "testdata/version-5.backup", withFinished) }
 
 func TestATieredTopicWithATailOfRelease040IsCoveredWithoutItsSegments(t *testing.T) {
 	stored, err := os.ReadFile("testdata/version-4-tail.backup")
