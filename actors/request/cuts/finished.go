@@ -18,7 +18,7 @@ func (g Group) hasFinished() bool {
 // none until all brokers can read them. The partitions with the most ranges lose their last ones, and their
 // groups become Partial. Those jobs are delivered again, which is better than to have no cut.
 func (c Cut) Fitted(current *image.Image) Cut {
-	if !current.Reads(image.FinishedFormat) {
+	if !current.Reads(image.QueueFormat) {
 		return c.limited(0)
 	}
 	return c.fitted()

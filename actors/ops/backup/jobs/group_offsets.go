@@ -37,7 +37,7 @@ func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.M
 	}
 	c, shares := groupScan{Node: n, image: i, before: map[string]*manifest.Group{}}, map[string]bool{}
 	// A standby has read the ranges itself, and a node of the previous release could not read the backup.
-	if n.standby == nil && i.Reads(image.FinishedFormat) {
+	if n.standby == nil && i.Reads(image.QueueFormat) {
 		c.known = requests.Known{}
 	}
 	for at := range before.Groups {

@@ -34,7 +34,7 @@ func (r *restore) commitAll(ctx context.Context, share bool) error {
 	groups := slices.DeleteFunc(slices.Clone(r.backup.Groups), func(g manifest.Group) bool {
 		return g.Share != share
 	})
-	if slices.ContainsFunc(groups, manifest.Group.HasFinished) && !r.Env.Image().Reads(image.FinishedFormat) {
+	if slices.ContainsFunc(groups, manifest.Group.HasFinished) && !r.Env.Image().Reads(image.QueueFormat) {
 		r.note("Share groups deliver the finished jobs after their start offsets again, since some nodes are not " +
 			"upgraded.")
 	}

@@ -123,7 +123,7 @@ func (g *groupSync) copiedPlaces(local *site.Group) (places []site.Place) {
 func (g *groupSync) plan(*kit.Context) error {
 	var active, passed []string
 	g.sourceGroups = g.there
-	if !g.local.Image().Reads(image.FinishedFormat) {
+	if !g.local.Image().Reads(image.QueueFormat) {
 		g.dropFinished()
 	}
 	for name, source := range kit.InOrder(g.there) {

@@ -59,7 +59,7 @@ func IsOwn(_ string, _ site.Place, committed site.Committed) bool {
 // plan returns the changes that the consumer groups still need, or else those of the share groups. A group
 // with members takes none.
 func (w *Rewind) plan(local site.Local, here site.Groups, shares bool) (changes []groupChange) {
-	wanted := w.wanted(here, local.Image().Reads(image.FinishedFormat))
+	wanted := w.wanted(here, local.Image().Reads(image.QueueFormat))
 	w.Busy, w.Ahead = nil, nil
 	for name, group := range kit.InOrder(here) {
 		change := w.compare(group, wanted[name])

@@ -21,7 +21,7 @@ import (
 func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterShareGroupOffsetsRequest)
 	task, current := common.NewGroupsTask(env, client), env.Image()
-	deltas, takesFinished := share.Deltas{}, current.Reads(image.FinishedFormat)
+	deltas, takesFinished := share.Deltas{}, current.Reads(image.QueueFormat)
 	starts, codes := map[share.TopicPartition]int64{}, share.Outcomes{}
 	for i := range body.Topics {
 		topic := current.Topic(body.Topics[i].Topic)

@@ -24,7 +24,7 @@ func finishedOf(state *shares.State) finished.Ranges {
 	}
 	var list []finished.Range
 	for _, b := range state.Batches {
-		if !isUnfinished(b) {
+		if b.IsComplete() {
 			list = append(list, finished.Range{Start: int64(b.First), End: int64(b.Last) + 1})
 		}
 	}
@@ -57,6 +57,7 @@ func (s *stateCopy) begin(read partition.SharesRead, end protocol.Offset) (any, 
 		return nil, protocol.OffsetOutOfRange
 	}
 	s.epoch = read.Epoch
+	isUnfinished := func(b shares.Batch) bool { return !b.IsComplete() }
 	if stored == nil || stored.Epoch > s.init.StateEpoch || stored.Start > s.init.Start ||
 		slices.ContainsFunc(stored.Batches, isUnfinished) || have.From(start).Without(wanted) != "" {
 		s.left = wanted.List()
