@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -62,8 +63,9 @@ type Outcome = workers.Outcome
 
 // WorkerOptions configures a member of a share group. Name, Topics and Worker are required.
 //
-// From, ReadUncommitted, MaxDeliveries and DeadLetterTopic are configs of the whole group, which the member
-// sets before it joins. An option with its zero value never changes a config that was set for the group.
+// From, ReadUncommitted, MaxDeliveries and DeadLetterTopic are configs of the whole group, and Queue and
+// Ordered are configs of the topics. The member sets them before it joins. An option with its zero value
+// never changes a config that was set.
 type WorkerOptions struct {
 	// Name is the group id.
 	Name   string
@@ -77,13 +79,23 @@ type WorkerOptions struct {
 	// MaxDeliveries is the number of deliveries after which a record is given up. By default, brokers use 5
 	// and allow 2 to 10. If it is set and RetryPeriod is not, a job has one attempt for each delivery.
 	MaxDeliveries int
-	// DeadLetterTopic gets the records that are rejected or given up. It is created if necessary. By default,
-	// brokers require its name to begin with "dlq.". A group without such a topic skips those records.
+	// DeadLetterTopic gets the records that are rejected or given up. It is created if necessary. The default is
+	// the topic that the group has, or else "dlq." and Name. By default, brokers require that prefix.
 	DeadLetterTopic string
+	// AllowDropping lets a group work without a dead-letter topic, and so drop those records. Otherwise Await
+	// fails if the group cannot have one, as before Kafka 4.4. A topic that the group has already stays.
+	AllowDropping bool
+	// Queue makes Topics work queues of the group, and creates those that are missing. It needs Chronik. In a
+	// queue, jobs can be scheduled, and the broker's backoff (topic config queue.backoff.ms) replaces the default
+	// pauses below. That also holds for a topic that an operator has made a queue.
+	Queue bool
+	// Ordered is Queue with one job of a key at a time, in their order.
+	Ordered bool
 	// ReadUncommitted also delivers the records of open and aborted transactions.
 	ReadUncommitted bool
 	// Preconfigured uses the group's configs as they are, so the principal needs only the right to read the
 	// group and the topics. The brokers' defaults are to begin at the latest offset and to read uncommitted.
+	// A member that may describe the group's configs requires a dead-letter topic in them; see AllowDropping.
 	Preconfigured bool
 	// JobTimeout is how long a worker may take to respond. After that its record is retried and the worker is
 	// replaced, even if it still blocks. A new worker has as much time again to start. The default is 5 minutes.
@@ -104,10 +116,10 @@ type WorkerOptions struct {
 }
 
 // Workers returns the Props of a member of a share group (KIP-932) in the cluster of kafka, which is an actor
-// of Props or Remote. The member supervises a pool of workers, which get each record at least once and in no
-// particular order. A worker that panics or stops is started again after a backoff, and its record is
-// retried as by Job.Retry. Failures and jobs that are given up are logged and published as MemberEvent.
-// Describe gives the lag, and counts the jobs that wait for a retry or were given up.
+// of Props or Remote. The member supervises a pool of workers, which get each record at least once, and in no
+// particular order unless a queue is ordered. A worker that panics or stops is started again after a backoff,
+// and its record is retried as by Job.Retry. Failures and jobs that are given up are logged and published as
+// MemberEvent. Describe gives the lag, and counts the jobs that wait for a retry or were given up.
 //
 // The actor responds to Await when it has joined the group, or with the reason why it cannot; it keeps trying
 // then. When it gets Stop, when the host stops it, and when kafka is stopped, it finishes the records that it
@@ -122,13 +134,16 @@ func Workers(kafka *kit.HostPID, o WorkerOptions) *kit.HostProps {
 			MaxDeliveries: o.MaxDeliveries, DeadLetterTopic: o.DeadLetterTopic, ReadUncommitted: o.ReadUncommitted,
 			Preconfigured: o.Preconfigured, JobTimeout: o.JobTimeout, MaxPrefetch: o.MaxPrefetch,
 			RetryDelay: o.RetryDelay, RetryPeriod: o.RetryPeriod,
+			AllowDropping: o.AllowDropping, Queue: o.Queue || o.Ordered, Ordered: o.Ordered,
 			Worker: func() kit.Spec { return worker }, MarksReceived: true,
 		})
 	})
 }
 
 func (o *WorkerOptions) validate() error {
-	configures := o.From != Earliest || o.ReadUncommitted || o.MaxDeliveries != 0 || o.DeadLetterTopic != ""
+	isQueue := o.Queue || o.Ordered
+	configures := o.From != Earliest || o.ReadUncommitted || o.MaxDeliveries != 0 || o.DeadLetterTopic != "" ||
+		isQueue
 	switch {
 	case o.Worker == nil:
 		return errors.New("WorkerOptions.Worker is nil")
@@ -148,9 +163,11 @@ func (o *WorkerOptions) validate() error {
 		return errors.New("WorkerOptions.RetryDelay cannot be combined with a RetryPeriod of -1")
 	case o.DeadLetterTopic != "" && slices.Contains(o.Topics, o.DeadLetterTopic):
 		return errors.New("WorkerOptions.DeadLetterTopic is one of Topics, so failed records would never end")
+	case isQueue && (strings.Contains(o.Name, ",") || o.Name != strings.TrimSpace(o.Name)):
+		return fmt.Errorf("WorkerOptions.Name is %q, and the group of a queue has no comma or outer space", o.Name)
 	case o.Preconfigured && configures:
 		return errors.New("WorkerOptions.Preconfigured cannot be combined with From, ReadUncommitted, " +
-			"MaxDeliveries or DeadLetterTopic")
+			"MaxDeliveries, DeadLetterTopic, Queue or Ordered")
 	}
 	return checkSubscription("WorkerOptions", o.Name, o.Topics, o.From)
 }

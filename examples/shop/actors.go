@@ -61,8 +61,7 @@ func mail(c actor.Context) {
 	if job, ok := c.Message().(broker.Job); ok {
 		invoice := job.Record
 		if !bytes.ContainsRune(invoice.Key, '@') {
-			c.Logger().Warn("the customer has no mail address", "customer", string(invoice.Key))
-			c.Respond(job.Reject())
+			c.Respond(job.Reject(fmt.Errorf("customer %s has no mail address", invoice.Key)))
 			return
 		}
 		fmt.Printf("mailed %d/%d to %s for %s\n", job.Partition.Index, invoice.Offset, invoice.Key, invoice.Value)

@@ -21,6 +21,8 @@ func (m *member) onFinished(record *acquired, ack ackType) {
 		m.onProgress(record.partitionID)
 		m.outage.onSucceeded()
 		m.endDeferrals()
+	case ack == reject && record.rejection != nil:
+		m.giveUp(record, record.rejection.err)
 	case ack == reject:
 		m.giveUp(record, errRejected)
 	case ack == release && record.lost == nil && m.isLastDelivery(record):

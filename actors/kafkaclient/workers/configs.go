@@ -2,6 +2,7 @@ package workers
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -53,7 +55,64 @@ func (s *setup) describe(c *kit.Context, at string, of resource, then func(*kit.
 		})
 }
 
-// alter sets configs of a resource, and continues with next unless that fails.
+// describeTopics reads the configs of the subscribed topics at a broker. It leaves out those that do not
+// exist, and unless the options declare queues, those that may not be described.
+func (s *setup) describeTopics(c *kit.Context, at string,
+	then func(*kit.Context, map[string]configs, error),
+) {
+	topics := make(map[string]configs)
+	var describe func(*kit.Context, []string)
+	describe = func(c *kit.Context, left []string) {
+		if len(left) == 0 {
+			then(c, topics, nil)
+			return
+		}
+		of := resource{kmsg.ConfigResourceTypeTopic, left[0]}
+		s.describe(c, at, of, func(c *kit.Context, found configs, err error) {
+			switch {
+			case err == nil:
+				topics[of.name] = found
+			case protocol.CodeOf(err) == protocol.UnknownTopicOrPartition, isDenied(err) && !s.options.Queue:
+			default:
+				then(c, topics, fmt.Errorf("describe the configs of %s: %w", of.name, err))
+				return
+			}
+			describe(c, left[1:])
+		})
+	}
+	describe(c, s.options.Topics)
+}
+
+// create creates a topic with the cluster's default numbers of partitions and replicas.
+func (s *setup) create(c *kit.Context, name string, values map[string]string, then func(*kit.Context, error)) {
+	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
+	for key, value := range kit.InOrder(values) {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
+	}
+	call := kafkaclient.Call{Request: &kmsg.CreateTopicsRequest{
+		Topics:        []kmsg.CreateTopicsRequestTopic{topic},
+		TimeoutMillis: int32(kafkaclient.RequestTimeout.Milliseconds() / 2),
+	}}
+	kafkaclient.Send(c, s.options.Transport, call, func(c *kit.Context, r *kmsg.CreateTopicsResponse, err error) {
+		if err == nil {
+			if err = errUnanswered; len(r.Topics) == 1 {
+				err = kafkaclient.ErrorOf(r.Topics[0].ErrorCode, r.Topics[0].ErrorMessage)
+			}
+		}
+		if protocol.CodeOf(err) == protocol.TopicAlreadyExists { // The next attempt checks its configs.
+			err = errors.New("another client is creating it")
+		}
+		if err != nil {
+			then(c, fmt.Errorf("create it: %w", err))
+			return
+		}
+		c.Log().Info().Str("topic", name).Msg("created a topic")
+		then(c, nil)
+	})
+}
+
+// alter sets configs of a resource, and continues with next unless that fails. It adds to the groups of a
+// queue, since other groups may be declaring theirs at the same time.
 func (s *setup) alter(c *kit.Context, of resource, values map[string]string, next func(*kit.Context)) {
 	if len(values) == 0 {
 		next(c)
@@ -62,9 +121,11 @@ func (s *setup) alter(c *kit.Context, of resource, values map[string]string, nex
 	change := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: of.kind, ResourceName: of.name}
 	var shown []string
 	for name, value := range kit.InOrder(values) {
-		change.Configs = append(change.Configs,
-			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Value: &value})
-		shown = append(shown, name+"="+value)
+		one := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Value: &value}
+		if name == kafkaconfig.QueueGroups {
+			one.Op = kmsg.IncrementalAlterConfigOpAppend
+		}
+		change.Configs, shown = append(change.Configs, one), append(shown, name+"="+value)
 	}
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.Resources = append(request.Resources, change)

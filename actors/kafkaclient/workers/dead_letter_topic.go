@@ -2,9 +2,9 @@ package workers
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,18 +24,53 @@ const (
 )
 
 // deadLetterSetup is the step of the setup that prepares the dead-letter topic. Brokers accept a group config
-// with a topic that they will not write to, and then drop the records. So the member checks their conditions.
+// with a topic that they will not write to, and then finish no failed record. So the member checks their
+// conditions.
 type deadLetterSetup struct {
 	*setup
 	name       string
-	managed    bool // the options name the topic; otherwise it is only checked, as far as ACLs allow
+	managed    bool // by the member; otherwise the topic is only checked, as far as ACLs allow
 	autoCreate bool // brokers create the topic
-	maxBytes   int  // the largest max.message.bytes of the subscribed topics
+	// defaultMaxBytes is the max.message.bytes of a topic that is created later.
+	defaultMaxBytes config
+}
+
+// deadLetterTopic returns the dead-letter topic that the member prepares for a group with some configs, or "".
+// By default that is named after the group, unless an operator has chosen another or none.
+func (o *Options) deadLetterTopic(current configs) string {
+	named, standard := current[kafkaconfig.ShareDeadLetters], defaultPrefix+o.Group
+	if o.DeadLetterTopic != "" || o.Preconfigured || o.AllowDropping || named.own && named.value != standard {
+		return o.DeadLetterTopic
+	}
+	return standard
+}
+
+// prepareDeadLetters checks or prepares the group's dead-letter topic, and goes on with the group.
+func (s *setup) prepareDeadLetters(c *kit.Context) {
+	managed := s.wanted[kafkaconfig.ShareDeadLetters]
+	d := &deadLetterSetup{
+		setup: s, name: cmp.Or(managed, s.current[kafkaconfig.ShareDeadLetters].value), managed: managed != "",
+	}
+	isUnknown := len(s.current) == 0 // A preconfigured member may lack the right to describe its group.
+	switch {
+	case d.name == "" && (s.options.AllowDropping || isUnknown):
+		s.configureGroup(c)
+	case d.name == "":
+		s.fail(c, protocol.Errorf(protocol.InvalidConfig, "the group has no dead-letter topic, so it would drop "+
+			"failed jobs; set its config %s, or AllowDropping", kafkaconfig.ShareDeadLetters))
+	case d.managed && slices.Contains(s.options.Topics, d.name):
+		d.refuse(c, protocol.Errorf(protocol.InvalidConfig, "it is one of Topics"))
+	default:
+		d.checkCluster(c)
+	}
 }
 
 func (d *deadLetterSetup) topic() resource { return resource{kmsg.ConfigResourceTypeTopic, d.name} }
 
 func (d *deadLetterSetup) refuse(c *kit.Context, err error) {
+	if d.managed && d.options.DeadLetterTopic == "" {
+		err = fmt.Errorf("%w; set DeadLetterTopic, or AllowDropping to do without one", err)
+	}
 	d.fail(c, fmt.Errorf("dead-letter topic %s: %w", d.name, err))
 }
 
@@ -60,6 +95,7 @@ func (d *deadLetterSetup) checkCluster(c *kit.Context) {
 func (d *deadLetterSetup) onBrokerConfigs(c *kit.Context, found configs, err error) {
 	prefix := found[kafkaconfig.DeadLettersPrefix].value
 	d.autoCreate = found[kafkaconfig.DeadLettersCreate].is("true")
+	d.defaultMaxBytes = found[kafkaconfig.Topic.Lookup(kafkaconfig.MaxMessageBytes).Synonyms[0].Name]
 	switch {
 	case err != nil && (!isDenied(err) || d.managed && !strings.HasPrefix(d.name, defaultPrefix)):
 		d.refuse(c, fmt.Errorf("read the broker config %s, which is %q by default: %w",
@@ -77,7 +113,7 @@ func (d *deadLetterSetup) onTopicConfigs(c *kit.Context, found configs, err erro
 	missing := protocol.CodeOf(err) == protocol.UnknownTopicOrPartition
 	switch {
 	case missing && d.managed:
-		d.measure(c, d.options.Topics)
+		d.createTopic(c)
 	case enabled.is("true"), missing && d.autoCreate, isDenied(err) && !d.managed:
 		d.configureGroup(c)
 	case missing:
@@ -91,55 +127,28 @@ func (d *deadLetterSetup) onTopicConfigs(c *kit.Context, found configs, err erro
 	}
 }
 
-// measure finds the largest record that the topics accept, and then creates the dead-letter topic. Topics
-// that do not exist or may not be described are left out.
-func (d *deadLetterSetup) measure(c *kit.Context, topics []string) {
-	if len(topics) == 0 {
-		d.create(c)
-		return
+// createTopic creates a topic that takes the largest record of the subscribed ones, as far as they are known.
+func (d *deadLetterSetup) createTopic(c *kit.Context) {
+	values, maxBytes := map[string]string{kafkaconfig.DeadLettersEnabled: "true"}, 0
+	for _, name := range d.options.Topics {
+		found, isKnown := d.topics[name]
+		if !isKnown {
+			found = configs{kafkaconfig.MaxMessageBytes: d.defaultMaxBytes}
+		}
+		size, _ := strconv.Atoi(found[kafkaconfig.MaxMessageBytes].value) // It is 0 if that is unknown too.
+		maxBytes = max(maxBytes, size)
 	}
-	of := resource{kmsg.ConfigResourceTypeTopic, topics[0]}
-	d.describe(c, kafkaclient.AnyBroker, of, func(c *kit.Context, found configs, err error) {
-		if err != nil && !isDenied(err) && protocol.CodeOf(err) != protocol.UnknownTopicOrPartition {
-			d.refuse(c, fmt.Errorf("describe the configs of %s: %w", of.name, err))
+	if maxBytes > 0 {
+		values[kafkaconfig.MaxMessageBytes] = strconv.Itoa(min(maxBytes, math.MaxInt32-headerBytes) + headerBytes)
+	}
+	if d.options.Queue { // A queue loses no job, so its dead letters stay until they are replayed or deleted.
+		values[kafkaconfig.RetentionMillis], values[kafkaconfig.RetentionBytes] = "-1", "-1"
+	}
+	d.create(c, d.name, values, func(c *kit.Context, err error) {
+		if err != nil {
+			d.refuse(c, err)
 			return
 		}
-		size, _ := strconv.Atoi(found[kafkaconfig.MaxMessageBytes].value) // 0 for a topic that is left out
-		d.maxBytes = max(d.maxBytes, size)
-		d.measure(c, topics[1:])
-	})
-}
-
-func (d *deadLetterSetup) create(c *kit.Context) {
-	topic := kmsg.CreateTopicsRequestTopic{
-		Topic: d.name, NumPartitions: -1, ReplicationFactor: -1,
-		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: kafkaconfig.DeadLettersEnabled, Value: new("true")}},
-	}
-	if d.maxBytes > 0 {
-		size := strconv.Itoa(min(d.maxBytes, math.MaxInt32-headerBytes) + headerBytes)
-		topic.Configs = append(topic.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: kafkaconfig.MaxMessageBytes, Value: &size})
-	}
-	call := kafkaclient.Call{Request: &kmsg.CreateTopicsRequest{
-		Topics:        []kmsg.CreateTopicsRequestTopic{topic},
-		TimeoutMillis: int32(kafkaclient.RequestTimeout.Milliseconds() / 2),
-	}}
-	kafkaclient.Send(c, d.options.Transport, call, d.onCreated)
-}
-
-func (d *deadLetterSetup) onCreated(c *kit.Context, r *kmsg.CreateTopicsResponse, err error) {
-	if err == nil {
-		if err = errUnanswered; len(r.Topics) == 1 {
-			err = kafkaclient.ErrorOf(r.Topics[0].ErrorCode, r.Topics[0].ErrorMessage)
-		}
-	}
-	switch {
-	case protocol.CodeOf(err) == protocol.TopicAlreadyExists: // The next attempt checks its configs.
-		d.refuse(c, errors.New("another client is creating it"))
-	case err != nil:
-		d.refuse(c, fmt.Errorf("create it: %w", err))
-	default:
-		c.Log().Info().Str("topic", d.name).Msg("created the dead-letter topic")
 		d.configureGroup(c)
-	}
+	})
 }

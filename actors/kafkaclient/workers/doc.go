@@ -31,6 +31,9 @@
 // jobs within the same delivery. After RetryPeriod, the remaining deliveries follow with the shortest pause.
 // With a delivery limit that was set, a delivery has only one attempt; see mayRepeat and deferLastAttempt.
 //
+// The broker of a work queue delays a released record itself, without a lock. There the member releases a
+// failed record at once, and none of this applies, unless the program has chosen its pauses; see queue.go.
+//
 // # Failures
 //
 // Each failed attempt and each record that is given up is reported to the parent as a MemberEvent.

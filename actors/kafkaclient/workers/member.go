@@ -37,6 +37,9 @@ type Options struct {
 	ReadUncommitted bool
 	MaxDeliveries   int
 	DeadLetterTopic string
+	AllowDropping   bool
+	Queue           bool
+	Ordered         bool // needs Queue
 	Preconfigured   bool
 	JobTimeout      time.Duration
 	MaxPrefetch     int
@@ -45,6 +48,9 @@ type Options struct {
 
 	hasRetryPeriod bool // RetryPeriod is not the default
 }
+
+// hasDefaultPauses reports whether the program has left the pauses between deliveries to the member.
+func (o *Options) hasDefaultPauses() bool { return !o.hasRetryPeriod && o.RetryDelay == 0 }
 
 // member is the actor of the group member. The package comment has its card.
 type member struct {
@@ -59,6 +65,7 @@ type member struct {
 	parent  kit.Address
 	started time.Time
 	rules   rules
+	queues  map[string]bool // by the names of the topics
 	pauses  pauses
 	outage  outage
 	status  statusQuery
@@ -162,6 +169,7 @@ func (m *member) onConfigured(c *kit.Context, err error) {
 	}
 	m.metadata.Refresh(c)
 	m.adoptRules(c)
+	m.adoptQueues(c)
 	m.pool.start(c)
 	m.heartbeat(c)
 	c.Every(checkInterval, kafkaclient.Continuation(m.checkAges))

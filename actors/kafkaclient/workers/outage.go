@@ -110,7 +110,8 @@ func (a *acquired) sentOr(since, now time.Time) time.Time {
 // has come early and cannot be repeated is not spent while jobs fail: it waits until it is due, or until
 // a job succeeds. In a program that chooses its pauses, a last delivery may be meant to come early.
 func (m *member) deferLastAttempt(record *acquired, now time.Time) bool {
-	if len(m.outage.failed) == 0 || m.mayRepeat() || m.pauses.hasChosen || m.holdsUpOthers(record) {
+	if len(m.outage.failed) == 0 || m.mayRepeat() || m.pauses.hasChosen || m.holdsUpOthers(record) ||
+		m.hasBrokerBackoff(record) {
 		return false
 	}
 	due := m.lastAttemptDue(record, now)

@@ -135,6 +135,7 @@ func (p *pool) onOutcome(c *kit.Context, m Outcome) {
 	if record := p.endAttempt(c, w); m.ack == release {
 		p.failed(c, record, failure{kafkaclient.Retried, errRetried, m.pause})
 	} else {
+		record.rejection = m.rejection
 		p.finished(record, m.ack)
 	}
 	w.restarts.Healthy()

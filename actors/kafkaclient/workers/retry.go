@@ -143,7 +143,7 @@ func (m *member) onFailed(c *kit.Context, record *acquired, f failure) {
 
 // pauseAfter returns the pause that follows a failure, or nil if the record is released at once.
 func (m *member) pauseAfter(record *acquired, f failure, now time.Time) *pause {
-	if m.draining || f.pause == byBackoff && m.holdsUpOthers(record) {
+	if m.draining || f.pause == byBackoff && (m.hasBrokerBackoff(record) || m.holdsUpOthers(record)) {
 		return nil
 	}
 	p, last := &pause{record: record, end: m.endOfPause(record, f.pause, now)}, m.isLastDelivery(record)

@@ -56,7 +56,8 @@ func (m *member) adoptRules(c *kit.Context) {
 	}
 	if m.rules = rulesOf(found); m.rules.assumed {
 		c.Log().Warn().Int("assumed", defaultDeliveries).Msg("cannot read the group's delivery limit, which " +
-			"decides the pauses between retries and when a job counts as given up; grant DescribeConfigs on the group")
+			"decides the pauses between retries and when a job counts as given up, nor whether it has a " +
+			"dead-letter topic; grant DescribeConfigs on the group")
 		return
 	}
 	c.Every(rulesInterval, kafkaclient.Continuation(func(c *kit.Context) {

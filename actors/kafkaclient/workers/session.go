@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/admintag"
 )
 
 // partitionID names a partition by its topic id.
@@ -44,7 +45,8 @@ type acquired struct {
 	lost    error     // why the session no longer holds the record
 	givenUp bool      // and reported as such
 	// repeated says that the record was queued again after a pause, within its delivery.
-	repeated bool
+	repeated  bool
+	rejection *rejection // nil unless a worker has rejected the record with a cause
 }
 
 // session is the share session with one leader. It has one request in flight at most. The broker ends the
@@ -92,14 +94,20 @@ func (s *session) canFetch() bool {
 // acknowledgements has the records that one request acknowledges.
 type acknowledgements map[partitionID][]*acquired
 
+// maxCauses bounds the rejections with a cause in one request, since a broker bounds its tagged fields.
+const maxCauses = 1000
+
 func (s *session) takeOutcomes() acknowledgements {
 	acks := make(acknowledgements)
-	for _, record := range s.outcomes {
-		if record.lost == nil {
-			acks[record.partitionID] = append(acks[record.partitionID], record)
+	for causes := 0; len(s.outcomes) > 0 && causes < maxCauses; s.outcomes = s.outcomes[1:] {
+		record := s.outcomes[0]
+		if s.outcomes[0] = nil; record.lost != nil {
+			continue
+		}
+		if acks[record.partitionID] = append(acks[record.partitionID], record); record.rejection != nil {
+			causes++
 		}
 	}
-	s.outcomes = nil
 	return acks
 }
 
@@ -125,13 +133,17 @@ func batchesOf[B ackBatch | fetchAckBatch](records []*acquired) (batches []B) {
 	slices.SortFunc(records, func(a, b *acquired) int { return cmp.Compare(a.offset, b.offset) })
 	for len(records) > 0 {
 		first, n := records[0], 1
-		for n < len(records) && records[n].ack == first.ack && records[n].offset == first.offset+int64(n) {
+		for n < len(records) && records[n].ack == first.ack && records[n].offset == first.offset+int64(n) &&
+			records[n].rejection == first.rejection {
 			n++
 		}
-		batches = append(batches, B(ackBatch{
+		one := ackBatch{
 			FirstOffset: first.offset, LastOffset: records[n-1].offset, AcknowledgeTypes: []int8{int8(first.ack)},
-		}))
-		records = records[n:]
+		}
+		if first.rejection != nil {
+			admintag.SetRejectCause(&one.UnknownTags, first.rejection.text)
+		}
+		batches, records = append(batches, B(one)), records[n:]
 	}
 	return batches
 }

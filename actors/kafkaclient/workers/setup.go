@@ -1,7 +1,6 @@
 package workers
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,9 +21,10 @@ import (
 // Later, an operator is taken to have removed them.
 const propagationTime = time.Minute
 
-// setup prepares the group before the member joins. It checks the cluster's versions, reads the group's
-// configs, prepares the dead-letter topic, and then changes the configs that differ. Each step is idempotent,
-// so the setup begins again after a retriable error, and members may run it concurrently.
+// setup prepares the group before the member joins. It checks the cluster's versions, reads the configs of
+// the group and its topics, prepares the dead-letter topic, changes the configs of the group that differ, and
+// declares the queues. Each step is idempotent, so the setup begins again after a retriable error, and
+// members may run it concurrently.
 type setup struct {
 	options *Options
 	done    func(*kit.Context, error)
@@ -33,8 +33,9 @@ type setup struct {
 	failures     int
 	finished     time.Time
 	shareVersion int16
-	current      configs           // of the group
-	wanted       map[string]string // of the group
+	current      configs            // of the group
+	wanted       map[string]string  // of the group
+	topics       map[string]configs // see describeTopics
 }
 
 func (s *setup) group() resource {
@@ -95,11 +96,13 @@ func (s *setup) onGroupConfigs(c *kit.Context, current configs, err error) {
 		return
 	}
 	s.current, s.wanted = current, s.options.wantedConfigs(current)
-	if name := cmp.Or(s.options.DeadLetterTopic, current[kafkaconfig.ShareDeadLetters].value); name != "" {
-		(&deadLetterSetup{setup: s, name: name, managed: s.options.DeadLetterTopic != ""}).checkCluster(c)
-		return
-	}
-	s.configureGroup(c)
+	s.describeTopics(c, kafkaclient.AnyBroker, func(c *kit.Context, topics map[string]configs, err error) {
+		if s.topics = topics; err != nil {
+			s.fail(c, err)
+			return
+		}
+		s.prepareDeadLetters(c)
+	})
 }
 
 // defaultConfigs are what the zero values of the options mean. A group's own configs take precedence.
@@ -111,8 +114,8 @@ func (o *Options) wantedConfigs(current configs) map[string]string {
 	if o.Preconfigured {
 		return nil
 	}
-	wanted := maps.Clone(defaultConfigs)
-	if o.DeadLetterTopic != "" {
+	wanted, deadLetters := maps.Clone(defaultConfigs), o.deadLetterTopic(current)
+	if deadLetters != "" {
 		wanted[kafkaconfig.ShareCopies] = "true"
 	}
 	for name := range wanted {
@@ -129,8 +132,8 @@ func (o *Options) wantedConfigs(current configs) map[string]string {
 	if o.MaxDeliveries > 0 {
 		wanted[kafkaconfig.ShareDeliveries] = strconv.Itoa(o.MaxDeliveries)
 	}
-	if o.DeadLetterTopic != "" {
-		wanted[kafkaconfig.ShareDeadLetters] = o.DeadLetterTopic
+	if deadLetters != "" {
+		wanted[kafkaconfig.ShareDeadLetters] = deadLetters
 	}
 	return wanted
 }
@@ -143,13 +146,12 @@ func (s *setup) configureGroup(c *kit.Context) {
 	})
 	s.alter(c, s.group(), changes, func(c *kit.Context) {
 		for name, value := range kit.InOrder(s.options.wantedConfigs(nil)) {
-			if !strings.EqualFold(s.wanted[name], value) {
-				c.Log().Warn().Str("config", name).Str("value", s.wanted[name]).
+			if kept, isWanted := s.wanted[name]; isWanted && !strings.EqualFold(kept, value) {
+				c.Log().Warn().Str("config", name).Str("value", kept).
 					Msg("keeping a config of the group that differs from the default of the options")
 			}
 		}
-		s.finished = c.Now()
-		s.done(c, nil)
+		s.declareQueues(c, s.options.Topics)
 	})
 }
 
@@ -167,6 +169,10 @@ func (s *setup) checkPropagated(c *kit.Context, leader string, then func(*kit.Co
 				err = fmt.Errorf("the broker %s does not have the group config %s=%s yet", leader, name, value)
 			}
 		}
-		then(c, err)
+		if err != nil {
+			then(c, err)
+			return
+		}
+		s.checkQueues(c, leader, then)
 	})
 }

@@ -15,7 +15,7 @@ const windowInterval = time.Second
 // window is what the member knows about the records in flight of a partition. Brokers bound them by
 // rules.locks: Chronik their number, and Kafka the distance from the first unfinished record. Kafka completes
 // the batch that crosses its bound. No response says that the bound is reached, so the member infers it from
-// fetches and offsets.
+// fetches and offsets. A queue has no default pauses to end, so its window is not used.
 type window struct {
 	next                 int64     // the offset after the highest one that the member has acquired
 	batchStart, batchEnd int64     // of the batch with that record
@@ -53,7 +53,7 @@ func (m *member) noteStarved(s *session) {
 // pausesYield reports whether pauses end for the sake of the records behind them. Those that the program has
 // chosen do not. During an outage, the other records would fail too.
 func (m *member) pausesYield() bool {
-	return !m.options.hasRetryPeriod && m.options.RetryDelay == 0 && !m.outage.active()
+	return m.options.hasDefaultPauses() && !m.outage.active()
 }
 
 // holdsUpOthers reports whether a record has to do without its default pauses.
@@ -68,7 +68,7 @@ func (m *member) checkWindows(c *kit.Context) {
 		return
 	}
 	for id, t := range kit.InOrderOf(m.troubles, partitionID.compare) {
-		if state := m.assigned[id]; state != nil && t.paused > 0 {
+		if state := m.assigned[id]; state != nil && t.paused > 0 && !m.isQueue(t.partition.Topic) {
 			if w := &state.window; w.starved && c.Now().Sub(w.checked).Abs() >= windowInterval {
 				w.starved, w.checked = false, c.Now()
 				m.status.windows = append(m.status.windows, queriedWindow{id, t.partition, w.next})

@@ -33,9 +33,15 @@ func TestTheGoAPIIsCompatible(t *testing.T) {
 	}
 	present := flatten(promised)
 	for _, one := range apiBreaks(t, recorded(t, apiFile, present), present, compiled) {
-		t.Errorf("incompatible with %s: %s", filepath.Join(recordDir(t), apiFile), one)
+		if !variadicReject.MatchString(one) {
+			t.Errorf("incompatible with %s: %s", filepath.Join(recordDir(t), apiFile), one)
+		}
 	}
 }
+
+// variadicReject matches a change with which every call still compiles. The page on upgrades has the step for method
+// values and interfaces.
+var variadicReject = regexp.MustCompile(`Job\.Reject: changed from func\(\) \S+ to func\(\.\.\.error\) `)
 
 var (
 	// firstColumn finds the names in a table of the manual.

@@ -23,7 +23,7 @@ func TestJobsWhoseDeliveriesAreAllLostAreLogged(t *testing.T) {
 		_, err := faults.Add(requestfault.Fault{Key: kmsg.ShareFetch, Action: requestfault.DropResponse, Times: -1})
 		must(t, err)
 		p.system.Root.Spawn(broker.Workers(p.kafka, broker.WorkerOptions{
-			Name: "mail", Topics: []string{"orders"}, Worker: actor.PropsFromFunc(func(actor.Context) {}),
+			Name: "mail", Topics: []string{"orders"}, AllowDropping: true, Worker: actor.PropsFromFunc(func(actor.Context) {}),
 		}))
 		eventually(t, "the node logs the job", func() bool {
 			return log.Has(`"level":"warn"`, "delivery limit", `"group":"mail"`, `"first_offset":0,"records":1`)

@@ -21,9 +21,15 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// workers spawns a member of the share group "mailers" on the topic "jobs".
+// workers spawns a member of the share group "mailers" on the topic "jobs". It has dead letters only if the
+// options name their topic.
 func (p *program) workers(o broker.WorkerOptions, handle func(actor.Context, broker.Job)) *actor.PID {
-	o.Name, o.Topics = "mailers", []string{"jobs"}
+	o.AllowDropping = true
+	return p.workersAsGiven(o, handle)
+}
+
+func (p *program) workersAsGiven(o broker.WorkerOptions, handle func(actor.Context, broker.Job)) *actor.PID {
+	o.Name, o.Topics = cmp.Or(o.Name, "mailers"), []string{"jobs"}
 	o.Worker = cmp.Or(o.Worker, actor.PropsFromFunc(func(c actor.Context) {
 		if job, is := c.Message().(broker.Job); is {
 			handle(c, job)

@@ -37,7 +37,7 @@ func TestWorkersOnKafkaGetPastAFailingJob(t *testing.T) {
 	cluster := root.Spawn(broker.Remote(broker.RemoteOptions{Seeds: []string{server.Address}}))
 	defer root.Stop(cluster)
 	root.Spawn(broker.Workers(cluster, broker.WorkerOptions{
-		Name: "mail", Topics: []string{"jobs"}, Count: 4,
+		Name: "mail", Topics: []string{"jobs"}, Count: 4, AllowDropping: true,
 		Worker: actor.PropsFromFunc(func(c actor.Context) {
 			switch job, is := c.Message().(broker.Job); {
 			case !is:

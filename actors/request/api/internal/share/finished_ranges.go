@@ -12,11 +12,6 @@ import (
 // rangesPerWrite keeps one entry of the Raft log well below the size of a message between replicas.
 const rangesPerWrite = 32 << 10
 
-// isUnfinished reports whether the records of a batch may be delivered again, or wait for their dead letters.
-func isUnfinished(b shares.Batch) bool {
-	return b.State != shares.Acknowledged && b.State != shares.Archived
-}
-
 // finishedOf returns the finished ranges of a state, which may be nil.
 func finishedOf(state *shares.State) finished.Ranges {
 	if state == nil {
