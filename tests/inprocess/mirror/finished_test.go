@@ -80,7 +80,7 @@ func (c *cluster) expectJobs(want string) {
 
 func TestFinishedJobsAreNotDeliveredAfterASwitch(t *testing.T) {
 	for _, command := range []string{"promote m --yes", "failover m --yes --abandon-source"} {
-		run(t, func(w *world) {
+		runAlone(t, func(w *world) {
 			a, b := w.pairWithJobs()
 			a.setStart("workers", "orders", 0)
 			worker := a.client(kgo.ShareGroup("workers"), kgo.ConsumeTopics("orders"))
@@ -193,7 +193,7 @@ func TestADiscardTakesBackFinishedRanges(t *testing.T) {
 }
 
 func TestMoreRangesThanOneWriteTakesAreCopied(t *testing.T) {
-	runAlone(t, func(w *world) {
+	run(t, func(w *world) {
 		const offsets = 330_000
 		a, b := w.pair()
 		records := make([]*kgo.Record, offsets)
