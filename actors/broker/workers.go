@@ -40,15 +40,20 @@ import (
 //	// A Job comes again with the same Delivery, for up to RetryPeriod, while all jobs fail, and
 //	// after a last delivery that a stop or a lost connection may have brought forward. It does not
 //	// if MaxDeliveries is set and RetryPeriod is not.
+//	//
+//	// In a queue, the broker's backoff is the pause, and a Job never comes again with the same
+//	// Delivery, unless RetryPeriod or RetryDelay is set.
 //	func (Job) Retry() Outcome
 //
 //	// RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery
 //	// comes earlier if the member stops. At the last delivery it always has the effect of Reject.
+//	// A queue adds its backoff to the pause.
 //	func (Job) RetryAfter(d time.Duration) Outcome
 //
 //	// Reject returns the response that gives up the record. It goes to the dead-letter topic, if
-//	// there is one.
-//	func (Job) Reject() Outcome
+//	// there is one. The causes are wrapped in the Err of the MemberEvent. Chronik also puts the
+//	// first 1,024 bytes of their text into the dead letter's header __dlq.errors.message.
+//	func (Job) Reject(causes ...error) Outcome
 type Job = workers.Job
 
 // Outcome is the response to a Job.
@@ -86,8 +91,8 @@ type WorkerOptions struct {
 	// fails if the group cannot have one, as before Kafka 4.4. A topic that the group has already stays.
 	AllowDropping bool
 	// Queue makes Topics work queues of the group, and creates those that are missing. It needs Chronik. In a
-	// queue, jobs can be scheduled, and the broker's backoff (topic config queue.backoff.ms) replaces the default
-	// pauses below. That also holds for a topic that an operator has made a queue.
+	// queue, jobs can be scheduled, and the broker's backoff (topic config queue.backoff.ms) replaces the
+	// default pauses below. That also holds for a topic that an operator has made a queue.
 	Queue bool
 	// Ordered is Queue with one job of a key at a time, in their order.
 	Ordered bool

@@ -84,7 +84,9 @@ func (s *setup) describeTopics(c *kit.Context, at string,
 }
 
 // create creates a topic with the cluster's default numbers of partitions and replicas.
-func (s *setup) create(c *kit.Context, name string, values map[string]string, then func(*kit.Context, error)) {
+func (s *setup) create(c *kit.Context, name string, values map[string]string,
+	then func(*kit.Context, error),
+) {
 	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
 	for key, value := range kit.InOrder(values) {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
@@ -93,7 +95,7 @@ func (s *setup) create(c *kit.Context, name string, values map[string]string, th
 		Topics:        []kmsg.CreateTopicsRequestTopic{topic},
 		TimeoutMillis: int32(kafkaclient.RequestTimeout.Milliseconds() / 2),
 	}}
-	kafkaclient.Send(c, s.options.Transport, call, func(c *kit.Context, r *kmsg.CreateTopicsResponse, err error) {
+	onCreated := func(c *kit.Context, r *kmsg.CreateTopicsResponse, err error) {
 		if err == nil {
 			if err = errUnanswered; len(r.Topics) == 1 {
 				err = kafkaclient.ErrorOf(r.Topics[0].ErrorCode, r.Topics[0].ErrorMessage)
@@ -108,7 +110,8 @@ func (s *setup) create(c *kit.Context, name string, values map[string]string, th
 		}
 		c.Log().Info().Str("topic", name).Msg("created a topic")
 		then(c, nil)
-	})
+	}
+	kafkaclient.Send(c, s.options.Transport, call, onCreated)
 }
 
 // alter sets configs of a resource, and continues with next unless that fails. It adds to the groups of a

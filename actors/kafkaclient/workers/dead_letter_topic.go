@@ -35,7 +35,7 @@ type deadLetterSetup struct {
 	defaultMaxBytes config
 }
 
-// deadLetterTopic returns the dead-letter topic that the member prepares for a group with some configs, or "".
+// deadLetterTopic returns the topic that the member prepares for a group with some configs, or "".
 // By default that is named after the group, unless an operator has chosen another or none.
 func (o *Options) deadLetterTopic(current configs) string {
 	named, standard := current[kafkaconfig.ShareDeadLetters], defaultPrefix+o.Group

@@ -173,6 +173,7 @@ func TestOnlyDefaultPausesYieldToTheRecordsBeyondKafkasWindow(t *testing.T) {
 				}
 			})
 			o := test.options
+			o.AllowDropping = true
 			o.Transport, o.Log, o.Group, o.Topics, o.Preconfigured = k, new(zerolog.Nop()), "mail", []string{"jobs"}, true
 			o.Worker = func() kit.Spec { return kit.Spec{New: func() kit.Actor { return work }} }
 			for n := range max(test.members, 1) {

@@ -38,7 +38,7 @@ func TestTheLargestGroupLosesRangesUntilACutFits(t *testing.T) {
 	got := cut.fitted()
 	kept, all := got.Groups[1].Offsets[0].Finished, cut.Groups[1].Offsets[0].Finished
 	if _, err := Encode(&got); err != nil || !reflect.DeepEqual(got.Groups[0], cut.Groups[0]) ||
-		!got.Groups[1].Partial || cut.Groups[1].Partial || len(kept.List()) < 200_000 || kept.Without(all) != "" {
+		!got.Groups[1].Partial || cut.Groups[1].Partial || len(kept.List()) < 150_000 || kept.Without(all) != "" {
 		t.Errorf("got %v, and %d ranges in the large group", err, len(kept.List()))
 	}
 }

@@ -192,8 +192,8 @@ func (s Source) fetchSingly(groups Groups, batch []*Group, stable bool) steps.St
 	})
 }
 
-// Groups returns the step that puts the groups of this cluster into found, with their offsets. Unless known is
-// nil, it also finds Committed.Finished.
+// Groups returns the step that puts the groups of this cluster into found, with their offsets. Unless known
+// is nil, it also finds Committed.Finished.
 func (l Local) Groups(found Groups, known requests.Known) steps.Step {
 	leaders := map[int32]bool{}
 	if topic := l.Image().Topic(image.OffsetsTopic); topic != nil {
