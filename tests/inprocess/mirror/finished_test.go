@@ -100,6 +100,27 @@ func TestFinishedJobsAreNotDeliveredAfterASwitch(t *testing.T) {
 	}
 }
 
+func TestAScheduledJobIsAllThatAQueueHasLeftAfterAPromotion(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.start("a", 1), w.start("b", 1)
+		a.create("orders", 1, "queue.groups=workers")
+		due := time.Now().Add(2 * time.Minute)
+		w.must(a.producer.ProduceSync(w.ctx, &kgo.Record{Topic: "orders", Value: []byte("later"), Headers: []kgo.RecordHeader{
+			{Key: "chronik.deliver.at", Value: fmt.Append(nil, due.UnixMilli())},
+		}}).FirstErr())
+		a.write("orders", "b", "c")
+		b.follow(a)
+		a.expectJobs("1:b 2:c")
+		b.expectFinished(0, spans(1, 3))
+		b.mirror("promote m --yes")
+		worker := b.client(kgo.ShareGroup("workers"), kgo.ConsumeTopics("orders"))
+		time.Sleep(10 * time.Second)
+		w.must(same(listed(w.poll(worker)), ""))
+		time.Sleep(time.Until(due))
+		w.must(same(listed(w.poll(worker)), "0:later"))
+	})
+}
+
 func TestFinishedRangesFollowTheSourceBothWays(t *testing.T) {
 	run(t, func(w *world) {
 		a, b := w.pairWithJobs()
