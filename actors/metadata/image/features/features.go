@@ -86,7 +86,7 @@ func Supported() Ranges {
 //	11      mirrors; the copy state of topics and partitions
 //	12      recoveries of salvaged partitions; the losses of mirrored partitions;
 //	        preferred racks for leaders are applied
-//	13      the topic configs of work queues are enforced
+//	13      the topic configs of work queues are enforced; finished ranges of share groups are copied
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
