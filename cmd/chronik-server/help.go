@@ -10,7 +10,7 @@ import (
 // helpSections sorts all top-level commands by subject, so that the first help fits 24 lines of 80 columns.
 var helpSections = []struct{ title, commands string }{
 	{"Run a node", "start init dev config"},
-	{"Topics and records", "topic read write schema"},
+	{"Topics and records", "topic read write copy schema"},
 	{"Applications", "group transaction client"},
 	{"Access", "user acl role quota cert"},
 	{"Cluster", "cluster disk storage recover kubernetes"},

@@ -32,6 +32,7 @@ var examples = map[string][]string{
 		"write orders --key-separator :",
 		"write customers customers.csv --csv --key-column id",
 	},
+	"copy": {"copy orders orders-archive", "copy orders-dead orders --from 2h --group replay"},
 	"schema": {
 		"schema add orders-value order.avsc",
 		"schema check orders-value order-v2.avsc",

@@ -87,6 +87,7 @@ type commandLine struct {
 	Config configCommand   `cmd:"" help:"Show the settings of a node, check a configuration, or convert that of Kafka."`
 	Read   records.Read    `cmd:"" help:"Print records of topics."`
 	Write  records.Write   `cmd:"" help:"Write records to a topic, from standard input or a file."`
+	Copy   records.Copy    `cmd:"" help:"Copy records from one topic to another, or replay them."`
 	Import imports.Command `cmd:"" help:"Copy topics with their offsets, configs, permissions and groups from a running Kafka cluster."`
 	Ping   measure.Ping    `cmd:"" help:"Write a record and read it back, and print how long that takes."`
 	Bench  measure.Bench   `cmd:"" help:"Measure produce and consume throughput and latency."`

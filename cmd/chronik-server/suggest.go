@@ -23,6 +23,7 @@ var synonyms = map[string]string{
 	"trim": "truncate purge", "seek": "reset", "rebalance": "reassign-partitions",
 	"group": "consumer-groups share-groups", "profile": "context", "bench": "perf-test", "import": "mirror",
 	"transaction": "txn", "transaction list": "find-hanging", "abort": "force-terminate",
+	"copy": "cp replay", "delete-offsets": "offset-delete",
 
 	"--server":         "--zookeeper --bootstrap-controller --broker --host",
 	"--command-config": "-X --consumer-property --producer-property --command-property",

@@ -9,6 +9,7 @@
 //	input.go      turns a record into the input and the variables
 //	rewrite.go    makes an expression call only the functions of library.go, also for its operators
 //	library.go    the available functions, each of which pays before it runs
+//	operands.go   lets the operators take strings for the numbers and times that they spell
 //	costs.go      estimates what a call may cost; patterns.go does so for regular expressions
 //	meter.go      keeps the budget, and charges each instruction
 //

@@ -15,8 +15,9 @@ import (
 
 // Decoded is the result of decoding a key or a value by its schema. It is zero if the data names no schema.
 type Decoded struct {
-	JSON []byte
-	Err  error
+	JSON    []byte
+	Err     error
+	Unquote func(value any) any // If it is not nil, it gives the parsed JSON the numbers that it has as strings.
 }
 
 // variables are what an expression knows of a record beside its value, in the order of input.variables.
@@ -35,9 +36,11 @@ func (p *Program) load(record *kgo.Record, key, value Decoded) (in input) {
 	case value.Err != nil:
 		in.valueErr = fmt.Errorf("the value is not decoded: %w", value.Err)
 	case value.JSON != nil:
-		in.value, in.valueErr = p.meter.parse(value.JSON)
+		in.value, in.valueErr = p.meter.parseDecoded(value)
 	case record.Value != nil:
-		in.value, in.valueErr = p.meter.parse(record.Value)
+		if in.value, in.valueErr = p.meter.parse(record.Value); errors.Is(in.valueErr, errNotJSON) {
+			in.value = p.meter.text(record.Value) // See expression.catches.
+		}
 	}
 	var keyValue any
 	switch {
@@ -45,7 +48,7 @@ func (p *Program) load(record *kgo.Record, key, value Decoded) (in input) {
 	case key.Err != nil:
 		in.keyErr = fmt.Errorf("the key is not decoded: %w", key.Err)
 	case key.JSON != nil:
-		keyValue, in.keyErr = p.meter.parse(key.JSON)
+		keyValue, in.keyErr = p.meter.parseDecoded(key)
 	default:
 		keyValue = p.meter.text(record.Key)
 	}
@@ -71,6 +74,14 @@ func (m *meter) text(data []byte) any {
 		return nil
 	}
 	return string(data)
+}
+
+func (m *meter) parseDecoded(decoded Decoded) (any, error) {
+	value, err := m.parse(decoded.JSON)
+	if err != nil || decoded.Unquote == nil {
+		return value, err
+	}
+	return decoded.Unquote(value), nil
 }
 
 // parse reads one JSON value. Numbers keep their digits.

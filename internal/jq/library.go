@@ -45,8 +45,8 @@ var composed = []string{
 	`add(f): [f] | _linear | add`,
 	`with_entries(f): _shallow | to_entries | map(f) | _linear | from_entries`,
 	`fromjson: _parsing | fromjson | _linear`,
-	`IN(f): . as $a | any(f as $b | _comparing($a; $b) | $a == $b; .)`,
-	`IN(f; g): any(g as $b | f as $a | _comparing($a; $b) | $a == $b; .)`,
+	`IN(f): . as $a | any(f as $b | _comparing($a; $b) | _mixed($a; $b) == _mixed($b; $a); .)`,
+	`IN(f; g): any(g as $b | f as $a | _comparing($a; $b) | _mixed($a; $b) == _mixed($b; $a); .)`,
 	`sort_by(f): _shallow | _sort_by(map([f]) | _ordering)`,
 	`group_by(f): _shallow | _group_by(map([f]) | _ordering)`,
 	`unique_by(f): _shallow | _unique_by(map([f]) | _ordering)`,
@@ -108,8 +108,8 @@ func newLibrary() map[signature]string {
 		define(definition)
 	}
 	for operator, payment := range operatorCosts {
-		define(fmt.Sprintf("%s(f; g): g as $b | f as $a | %s($a; $b) | $a %s $b",
-			operatorName(operator), payment, operator))
+		define(fmt.Sprintf("%s(f; g): g as $y | f as $x | %[2]s($x; $y) as $a | %[2]s($y; $x) as $b | "+
+			"%s($a; $b) | $a %s $b", operatorName(operator), conversionOf(operator), payment, operator))
 	}
 	return library
 }
@@ -130,6 +130,16 @@ func payments(m *meter, p *patterns) (options []gojq.CompilerOption) {
 				return err
 			}
 			return input
+		}))
+	}
+	return options
+}
+
+// converters returns the functions that convert the operands of operators.
+func converters() (options []gojq.CompilerOption) {
+	for name, convert := range conversions {
+		options = append(options, gojq.WithFunction(name, 2, 2, func(_ any, operands []any) any {
+			return convert(operands[0], operands[1])
 		}))
 	}
 	return options

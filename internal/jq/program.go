@@ -37,6 +37,9 @@ type Program struct {
 type expression struct {
 	code                 *gojq.Code
 	readsValue, readsKey bool
+	// catches says that the expression has ? or try. It then gets a value that is not JSON as a string, in which
+	// it finds no fields, and fails only if it does not catch that.
+	catches bool
 }
 
 // Compile returns the Program, or nil if there are no expressions. An error begins with "where" or "columns".
@@ -101,7 +104,7 @@ func (p *Program) compile(source string, library map[signature]string) (compiled
 	if r.variables["$ENV"] {
 		return compiled, errors.New("the environment is not available")
 	}
-	options := append(payments(p.meter, &p.patterns), gojq.WithVariables(variables))
+	options := append(append(payments(p.meter, &p.patterns), converters()...), gojq.WithVariables(variables))
 	if compiled.code, err = gojq.Compile(query, options...); err != nil {
 		if name, found := strings.CutPrefix(err.Error(), "function not defined: "+userPrefix); found {
 			err = fmt.Errorf("the function %s is not available; a field begins with a dot, and a text is in "+
@@ -109,7 +112,7 @@ func (p *Program) compile(source string, library map[signature]string) (compiled
 		}
 		return compiled, err
 	}
-	compiled.readsKey = r.variables["$key"]
+	compiled.readsKey, compiled.catches = r.variables["$key"], r.catches
 	p.readsValue, p.readsKey = p.readsValue || compiled.readsValue, p.readsKey || compiled.readsKey
 	p.readsHeaders = p.readsHeaders || r.variables["$headers"]
 	return compiled, nil
@@ -162,7 +165,7 @@ func (p *Program) project(column expression, in *input) (value any, err error) {
 // run passes the results of an expression to yield, until that returns false.
 func (p *Program) run(e expression, in *input, yield func(any) bool) (err error) {
 	switch {
-	case e.readsValue && in.valueErr != nil:
+	case e.readsValue && in.valueErr != nil && !(e.catches && errors.Is(in.valueErr, errNotJSON)):
 		return in.valueErr
 	case e.readsKey && in.keyErr != nil:
 		return in.keyErr

@@ -18,6 +18,7 @@ type rewriter struct {
 	patterns  *patterns
 	called    map[signature]bool // The functions of the library that the expression needs.
 	variables map[string]bool    // The names of the variables that it mentions.
+	catches   bool               // It has ? or try.
 	err       error
 }
 
@@ -67,7 +68,10 @@ func (r *rewriter) expand(node any) error {
 	case *gojq.Query:
 		return expandOperator(node)
 	case *gojq.Term:
+		r.catches = r.catches || node.Type == gojq.TermTypeTry
 		return expandTerm(node)
+	case *gojq.Suffix:
+		r.catches = r.catches || node.Optional
 	case *gojq.String:
 		expandInterpolation(node)
 	case *gojq.Func:

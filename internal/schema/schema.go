@@ -51,6 +51,16 @@ type Schema interface {
 	Decode(payload []byte) ([]byte, error)
 	// Encode converts JSON to a payload. message names a Protobuf message, and is empty for the first one.
 	Encode(json []byte, message string) ([]byte, error)
+	// FieldType describes a top-level field of the JSON that Encode takes for message.
+	FieldType(name, message string) FieldType
+}
+
+// FieldType says which JSON values a field takes, for input without types such as CSV.
+type FieldType struct {
+	Text     bool // It takes strings that may look like other JSON, so that 1010 and true are text.
+	Nested   bool // It takes an object or an array.
+	Nullable bool
+	Optional bool // It may be left out.
 }
 
 // Incompatibility is one reason why a reader's schema cannot read the data of a writer's schema.

@@ -90,6 +90,7 @@ func (v *pageRequest) write(lines string) (flash, to string, err error) {
 	}
 	command := &records.Write{
 		Topic: topic.Topic, Input: strings.NewReader(lines), JSON: true, Compression: "none",
+		AllowExpired: true, // The page warns of them.
 	}
 	answer, err := resultOf(v, command.Result)
 	if err != nil {

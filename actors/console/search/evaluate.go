@@ -77,7 +77,7 @@ func (s *step) decodeIf(needed bool, field serde.Field) jq.Decoded {
 	}
 	if s.decoder != nil {
 		decoded, err := s.decoder(field)
-		return jq.Decoded{JSON: decoded.JSON, Err: err}
+		return jq.Decoded{JSON: decoded.JSON, Err: err, Unquote: decoded.Unquote}
 	}
 	if frame, err := field.Frame(); err == nil && !serde.MayBeNumber(frame) {
 		return jq.Decoded{Err: errNoDecoder}

@@ -106,7 +106,7 @@ func TestAMemberWaitsForItsShare(t *testing.T) {
 func TestACommitWaitsAsLongAsTheCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		command, end := context.WithCancel(t.Context())
-		ctx, cancel := withGracePeriod(command)
+		ctx, cancel := withGracePeriod(command, gracePeriod)
 		defer cancel()
 		time.Sleep(time.Hour)
 		if ctx.Err() != nil {

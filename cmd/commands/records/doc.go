@@ -1,5 +1,5 @@
-// Package records implements chronik-server read and write. The work of write is done in
-// internal/adminclient/records.
+// Package records implements chronik-server read, write and copy. The work of write is done in
+// internal/adminclient/records, and copy.go connects a read to it.
 //
 // A read covers an offset range of each partition, fixed when the command starts. It sends its own Fetch
 // requests (partition.go, stream.go) and does not use franz-go's consumer, because only the raw responses
@@ -8,6 +8,8 @@
 // by timestamp without changing the order within a partition.
 //
 // With --follow (follow.go) and --group (member.go), the command does use franz-go's consumer.
+//
+// closed_output.go lets a member leave its group when its pipe closes.
 //
 // held_back.go names the open transactions behind which a read stops.
 //

@@ -23,6 +23,7 @@ type subjectFlags struct {
 	KeySubject   *string `name:"key-subject" placeholder:"SUBJECT" help:"Each key is JSON, and is encoded with the schema of this subject."`
 	KeyVersion   string  `name:"key-version" placeholder:"N" help:"Version of --key-subject (default latest)."`
 	KeyMessage   string  `name:"key-message" placeholder:"NAME" help:"Protobuf message of --key-subject (default the first)."`
+	AvroJSON     bool    `name:"avro-json" help:"The input is in Avro's own JSON encoding, in which a decimal is a string of bytes."`
 }
 
 // encoders fetches the schemas of the named subjects.
@@ -30,7 +31,9 @@ func (w *Write) encoders(s *session.Session) (all records.Encoders, err error) {
 	switch hasKeys := w.JSON || w.CSV || w.FixedKey != nil || w.KeySeparator != nil; {
 	case w.KeySubject != nil && !hasKeys:
 		return all, ops.Misuse("--key-subject needs keys: give --key, --key-separator, --json or --csv")
-	case w.RegistryURL != "" && w.KeySubject == nil && w.ValueSubject == nil:
+	case w.AvroJSON && w.KeySubject == nil && w.ValueSubject == nil:
+		return all, ops.Misuse("--avro-json needs --value-subject or --key-subject")
+	case w.RegistryURL != "" && w.KeySubject == nil && w.ValueSubject == nil && !w.JSON && !w.CSV:
 		return all, ops.Misuse("--registry-url encodes nothing without --value-subject or --key-subject")
 	}
 	if all.Key, err = w.newEncoder(s, "key", w.KeySubject, w.KeyVersion, w.KeyMessage); err != nil {
@@ -73,6 +76,7 @@ func (w *Write) newEncoder(s *session.Session, part string, subject *string, ver
 	if err != nil {
 		return nil, err
 	}
+	encoder.AvroJSON = w.AvroJSON
 	if warning := encoder.Warning(); warning != "" {
 		s.Note("warning: %s", show.Text(warning))
 	}

@@ -1,6 +1,8 @@
 package records
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -22,6 +24,7 @@ type evaluator struct {
 	program *jq.Program
 	session *session.Session
 	cells   []jq.Cell // of the current record
+	commits bool      // The command commits the offsets of a group.
 
 	skipped    int64 // The records for which --where has failed.
 	incomplete int64 // The records for which a column has failed.
@@ -37,57 +40,66 @@ func (r *Read) newEvaluator(s *session.Session) (*evaluator, error) {
 	case program == nil:
 		return nil, nil
 	}
-	return &evaluator{program: program, session: s}, nil
+	return &evaluator{program: program, session: s, commits: r.Group != ""}, nil
 }
 
 func (e *evaluator) readsKey() bool   { return e != nil && e.program.ReadsKey() }
 func (e *evaluator) readsValue() bool { return e != nil && e.program.ReadsValue() }
 
-// evaluate reports whether a record is to be printed, and sets e.cells. The evaluator may be nil.
-func (e *evaluator) evaluate(record *kgo.Record, decoded *records.Decoded) (matches bool) {
+// evaluate reports whether a record is to be printed, and sets e.cells. It fails if a group would move past a
+// record that it cannot evaluate. The evaluator may be nil.
+func (e *evaluator) evaluate(record *kgo.Record, decoded *records.Decoded) (matches bool, err error) {
 	if e == nil {
-		return true
+		return true, nil
 	}
-	var err error
 	matches, e.cells, err = e.program.Evaluate(record,
-		jq.Decoded{JSON: decoded.Key.JSON, Err: decoded.Key.Err},
-		jq.Decoded{JSON: decoded.Value.JSON, Err: decoded.Value.Err})
+		jq.Decoded{JSON: decoded.Key.JSON, Err: decoded.Key.Err, Unquote: decoded.Key.Unquote},
+		jq.Decoded{JSON: decoded.Value.JSON, Err: decoded.Value.Err, Unquote: decoded.Value.Unquote})
 	if err != nil {
-		e.skipped++
-		e.maybeWarn("--where", record, err)
+		return false, e.report(&e.skipped, "--where", record, err)
 	}
 	for i, cell := range e.cells {
 		if cell.Err != nil {
-			e.incomplete++
-			e.maybeWarn("the column "+show.Text(e.program.Titles()[i]), record, cell.Err)
-			break
+			return true, e.report(&e.incomplete, "the column "+show.Text(e.program.Titles()[i]), record, cell.Err)
 		}
 	}
-	return matches
+	return matches, nil
 }
 
-func (e *evaluator) maybeWarn(what string, record *kgo.Record, err error) {
+const tolerateAdvice = "? tolerates such records, as in (EXPRESSION)?"
+
+// report counts a failure and may warn of it. For a group it returns the failure instead.
+func (e *evaluator) report(count *int64, what string, record *kgo.Record, cause error) error {
 	const maxProblemColumns = 400
-	if e.skipped+e.incomplete <= maxWarnings || time.Since(e.warned) > retryInterval {
-		e.warned = time.Now()
-		e.session.Note("warning: %s fails at offset %d of %s-%d: %s", what, record.Offset, record.Topic,
-			record.Partition, show.Cut(show.Text(err.Error()), maxProblemColumns))
+	describe := func() string {
+		return fmt.Sprintf("%s fails at offset %d of %s-%d: %s", what, record.Offset, record.Topic,
+			record.Partition, show.Cut(show.Text(cause.Error()), maxProblemColumns))
 	}
+	if e.commits {
+		return fmt.Errorf("%s; the record is not committed, and %s", describe(), tolerateAdvice)
+	}
+	if *count++; e.skipped+e.incomplete <= maxWarnings || time.Since(e.warned) > retryInterval {
+		e.warned = time.Now()
+		e.session.Note("warning: %s", describe())
+	}
+	return nil
 }
 
-// finish reports how many records could not be evaluated. The evaluator may be nil.
-func (e *evaluator) finish() {
-	if e == nil {
-		return
+// finish fails if records could not be evaluated. The evaluator may be nil.
+func (e *evaluator) finish() error {
+	if e == nil || e.skipped+e.incomplete == 0 {
+		return nil
 	}
+	summary := ""
 	if e.skipped > 0 {
-		e.session.Note("warning: %s could not be evaluated by --where, so matches may be missing",
-			show.Counted(e.skipped, "record", "records"))
+		summary = show.Counted(e.skipped, "record", "records") +
+			" could not be evaluated by --where, so matches may be missing; "
 	}
 	if e.incomplete > 0 {
-		e.session.Note("warning: %s could not be evaluated by --columns, so some cells are null",
-			show.Counted(e.incomplete, "record", "records"))
+		summary += show.Counted(e.incomplete, "record", "records") +
+			" could not be evaluated by --columns, so some cells are null; "
 	}
+	return errors.New(summary + tolerateAdvice)
 }
 
 // columnsPrinted returns the format that prints the cells of e in place of the record.
@@ -149,7 +161,7 @@ func appendCSV(b []byte, csv *records.CSVOutput, cells []jq.Cell) []byte {
 		}
 		switch {
 		case cell.IsNull():
-		case cell.JSON[0] == '-': // A negative number is no formula.
+		case cell.JSON[0] == '-', cell.Text == "": // A negative number is no formula, and "" is not null.
 			b = append(b, cell.JSON...)
 		default:
 			b = csv.AppendCell(b, cell.Text)

@@ -7,9 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/topics"
 )
 
-// metadataInterval is how often --follow checks for new partitions.
+// metadataInterval is how often --follow checks for new partitions and topics.
 const metadataInterval = 10 * time.Second
 
 // follow prints the records after the ranges as they arrive, until the command is interrupted. Their times
@@ -35,10 +36,24 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 		}
 		if len(r.Partitions) == 0 && time.Since(looked) >= metadataInterval {
 			looked = time.Now()
+			for _, topic := range source.matching(s.Context, r.Topics) {
+				if known[topic] == nil {
+					known[topic] = map[int32]kgo.Offset{}
+				}
+			}
 			source.addNew(s.Context, consumer.client, known)
 		}
 	}
 	return nil
+}
+
+// matching returns the topics that names and patterns select now.
+func (s *source) matching(ctx context.Context, words []string) (names []string) {
+	for _, word := range words {
+		found, _ := topics.Expand(ctx, s.admin, []string{word}) // After a failure, the next look finds them.
+		names = append(names, found...)
+	}
+	return names
 }
 
 // addNew follows new partitions from their start. If the cluster does not answer, the next look finds them.
@@ -48,6 +63,7 @@ func (s *source) addNew(ctx context.Context, client *kgo.Client, known map[strin
 		if err != nil {
 			continue
 		}
+		s.firstID(topic, found[topic].ID)
 		for number := range found[topic].Partitions {
 			if _, is := partitions[number]; !is {
 				partitions[number] = kgo.NewOffset().AtStart()

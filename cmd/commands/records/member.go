@@ -2,6 +2,8 @@ package records
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
@@ -18,7 +21,8 @@ import (
 const (
 	pollTimeout       = time.Second      // after an empty poll, the member checks whether it is done
 	unassignedTimeout = 10 * time.Second // a member without an assignment exits after this time
-	gracePeriod       = 5 * time.Second  // for the last commit after an interrupt
+	gracePeriod       = 3 * time.Second  // for the last commit after an interrupt
+	leaveTimeout      = time.Second      // for each of the two ways to leave the group
 )
 
 // topicPartition identifies a partition.
@@ -67,7 +71,9 @@ func (r *Read) asMember(
 			return err
 		}
 	}
-	consumer, err := newPoller(s, source, r.isolation(),
+	alive, disconnect := context.WithCancel(context.WithoutCancel(s.Context))
+	defer disconnect()
+	consumer, err := newPoller(s, source, r.isolation(), kgo.WithContext(alive),
 		kgo.ConsumerGroup(r.Group), kgo.ConsumeTopics(m.topics...), kgo.ConsumeStartOffset(begin),
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.OnPartitionsAssigned(m.given(true)), kgo.OnPartitionsRevoked(m.given(false)),
@@ -76,9 +82,13 @@ func (r *Read) asMember(
 	if err != nil {
 		return err
 	}
-	client := consumer.client
-	defer client.AllowRebalance() // or leaving the group would wait for it
-	for last := time.Now(); !out.full(); client.AllowRebalance() {
+	defer m.leave(consumer.client)
+	return m.consume(r, consumer, out)
+}
+
+func (m *member) consume(r *Read, consumer *poller, out *output) error {
+	s, client := m.session, consumer.client
+	for last, looked := time.Now(), time.Now(); !out.full(); client.AllowRebalance() {
 		records, err := consumer.poll(s.Context, pollTimeout)
 		if err != nil {
 			return err
@@ -89,6 +99,10 @@ func (r *Read) asMember(
 		if err := m.print(client, records, r.Follow, out); err != nil {
 			return err
 		}
+		if r.Follow && time.Since(looked) >= metadataInterval {
+			looked = time.Now()
+			client.AddConsumeTopics(m.source.matching(s.Context, r.Topics)...)
+		}
 		if r.Follow {
 			continue
 		}
@@ -97,6 +111,26 @@ func (r *Read) asMember(
 		}
 	}
 	return nil
+}
+
+// leave leaves the group within a short time. The consumer does not leave before a rebalance has ended, which
+// can take a minute, so another client then removes the member. If that fails too, its session times out.
+func (m *member) leave(client *kgo.Client) {
+	client.AllowRebalance() // or leaving the group would wait for it
+	id, _ := client.GroupMetadata()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(m.session.Context), 2*leaveTimeout)
+	defer cancel()
+	byItself, cancel := context.WithTimeout(ctx, leaveTimeout)
+	defer cancel()
+	if client.LeaveGroupContext(byItself) == nil || id == "" {
+		return
+	}
+	request := kmsg.NewPtrLeaveGroupRequest()
+	request.Group, request.MemberID = m.group, id
+	request.Members = []kmsg.LeaveGroupRequestMember{{MemberID: id}}
+	if _, err := request.RequestWith(ctx, m.source.client); err != nil {
+		m.session.Note("warning: group %s keeps this reader until its session times out: %v", show.Text(m.group), err)
+	}
 }
 
 // given returns the rebalance callback for assigned or for revoked partitions. It is also called for an empty
@@ -176,48 +210,55 @@ func (m *member) refreshOffsets() error {
 // print prints records and commits them. Without follow it leaves those that came after the start.
 func (m *member) print(client *kgo.Client, records []*kgo.Record, follow bool, out *output) error {
 	var printed []*kgo.Record
+	var failed error
 	for _, record := range records {
 		at := topicPartition{record.Topic, record.Partition}
-		if out.full() {
+		if failed = m.session.Context.Err(); failed != nil || out.full() {
 			break
 		}
 		if final, there := m.final[at]; !follow && (!there || record.Offset > final) {
 			m.position[at] = record.Offset // all that was there has been read
 			continue
 		}
-		if err := out.take(record); err != nil {
-			return err
+		if failed = out.take(record); failed != nil {
+			break
 		}
 		m.position[at] = record.Offset + 1
 		printed = append(printed, record)
 	}
 	if len(printed) == 0 {
-		return nil
+		return failed
 	}
-	if err := out.flush(); err != nil {
+	if err := out.flush(); err != nil { // It is unknown which of the records have arrived.
 		return err
 	}
 	err := m.commit(client, printed)
 	if follow && isFenced(err) {
 		m.session.Note("group %s went on without this reader for a while: some records may come again",
 			show.Text(m.group))
-		return nil
+		return failed
 	}
-	return err
+	if errors.Is(err, context.Canceled) { // Nothing is printed for an error that wraps an interrupt.
+		err = ops.ErrNoAnswer
+	}
+	if err != nil {
+		return fmt.Errorf("the last records were written out but not committed, and will come again: %w", err)
+	}
+	return failed
 }
 
 // commit commits the offsets of printed records. It waits for a rebalance, which can take long if a member
 // has died without leaving the group.
 func (m *member) commit(client *kgo.Client, printed []*kgo.Record) error {
-	ctx, cancel := withGracePeriod(m.session.Context)
+	ctx, cancel := withGracePeriod(m.session.Context, gracePeriod)
 	defer cancel()
 	return client.CommitRecords(ctx, printed...)
 }
 
-// withGracePeriod returns a context that ends gracePeriod after command does.
-func withGracePeriod(command context.Context) (context.Context, context.CancelFunc) {
+// withGracePeriod returns a context that ends some time after command does.
+func withGracePeriod(command context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(command))
-	stop := context.AfterFunc(command, func() { time.AfterFunc(gracePeriod, cancel) })
+	stop := context.AfterFunc(command, func() { time.AfterFunc(grace, cancel) })
 	return ctx, func() {
 		stop()
 		cancel()

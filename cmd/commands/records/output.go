@@ -2,7 +2,6 @@ package records
 
 import (
 	"bufio"
-	"io"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -27,6 +26,8 @@ type output struct {
 	decoded   records.Decoded // of the current record
 	evaluator *evaluator      // nil: there are no jq expressions
 
+	sink *records.Sink // If it is not nil, it gets the records, and nothing is printed.
+
 	out     *bufio.Writer
 	line    []byte
 	flushed time.Time
@@ -49,14 +50,13 @@ func (r *Read) printer(s *session.Session) (*output, error) {
 		return nil, err
 	}
 	decoder, err := r.newDecoder(s)
-	if decoder != nil {
-		decoder.keys = !shape.omitsKey || r.WithKey != nil || evaluator.readsKey()
-		decoder.values = !shape.omitsValue || r.WithValue != nil || evaluator.readsValue()
-	}
-	return &output{
+	out := &output{
 		keep: keep, shape: shape, most: r.Count, terminal: s.Terminal(), flushed: time.Now(),
-		out: bufio.NewWriterSize(io.Writer(s.Printer), 64<<10), decoder: decoder, evaluator: evaluator,
-	}, err
+		out:     bufio.NewWriterSize(interruptibleWriter{s.Context, s.Printer}, 64<<10),
+		decoder: decoder, evaluator: evaluator,
+	}
+	out.selectDecoded(r)
+	return out, err
 }
 
 // begin prints the header, if the format has one.
@@ -78,18 +78,15 @@ func (o *output) take(record *kgo.Record) (err error) {
 			return err
 		}
 	}
-	if (o.keep == nil || matches(o.keep, record, &o.decoded)) && o.evaluator.evaluate(record, &o.decoded) {
-		o.count++
-		o.line = o.shape.append(o.line[:0], record, &o.decoded)
-		if o.terminal && !o.shape.safe {
-			o.line = append(o.line[:0], show.Lines(string(o.line))...)
-		}
-		if _, err := o.out.Write(o.line); err != nil {
-			return err
-		}
-		if cap(o.line) > 1<<20 { // a large record leaves nothing behind
-			o.line = nil
-		}
+	wanted := o.keep == nil || matches(o.keep, record, &o.decoded)
+	if wanted {
+		wanted, err = o.evaluator.evaluate(record, &o.decoded)
+	}
+	if wanted && err == nil {
+		err = o.write(record)
+	}
+	if err != nil {
+		return err
 	}
 	if o.out.Buffered() > 0 && time.Since(o.flushed) > flushEvery {
 		return o.flush()
@@ -97,7 +94,40 @@ func (o *output) take(record *kgo.Record) (err error) {
 	return nil
 }
 
+func (o *output) write(record *kgo.Record) error {
+	if o.count++; o.sink != nil {
+		return o.sink.Put(record)
+	}
+	o.line = o.shape.append(o.line[:0], record, &o.decoded)
+	if o.terminal && !o.shape.safe {
+		o.line = append(o.line[:0], show.Lines(string(o.line))...)
+	}
+	_, err := o.out.Write(o.line)
+	if cap(o.line) > 1<<20 { // a large record leaves nothing behind
+		o.line = nil
+	}
+	return err
+}
+
+// flush returns nil once all records that were taken are written out.
 func (o *output) flush() error {
+	if o.sink != nil {
+		return o.sink.Flush()
+	}
 	o.flushed = time.Now()
 	return o.out.Flush()
+}
+
+// redirect sends the records to a sink. They are then decoded only for the filters.
+func (o *output) redirect(r *Read, sink *records.Sink) {
+	o.sink, o.shape = sink, printed{omitsKey: true, omitsValue: true}
+	o.selectDecoded(r)
+}
+
+// selectDecoded has the decoder convert only the parts that are printed or filtered.
+func (o *output) selectDecoded(r *Read) {
+	if o.decoder != nil {
+		o.decoder.keys = !o.shape.omitsKey || r.WithKey != nil || o.evaluator.readsKey()
+		o.decoder.values = !o.shape.omitsValue || r.WithValue != nil || o.evaluator.readsValue()
+	}
 }

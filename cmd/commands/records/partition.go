@@ -29,7 +29,8 @@ type source struct {
 
 	note  func(format string, values ...any) // It prints a remark, and may be nil.
 	mu    sync.Mutex
-	noted []string // The formats that noteDelay has printed.
+	noted []string                // The formats that noteDelay has printed.
+	ids   map[string]kadm.TopicID // It has the first id that each topic was seen with.
 
 	lost error // The command fails with it, once it has read all the rest.
 }
@@ -91,6 +92,7 @@ func (s *source) find(ctx context.Context, topics []string, wanted []int32) ([]*
 		case topic.Err != nil:
 			return nil, fmt.Errorf("topic %q: %w", name, topic.Err)
 		}
+		s.firstID(name, topic.ID)
 		for _, number := range wanted {
 			if _, there := topic.Partitions[number]; !there {
 				return nil, ops.Misuse("topic %q has no partition %d, only 0 to %d",
@@ -104,6 +106,32 @@ func (s *source) find(ctx context.Context, topics []string, wanted []int32) ([]*
 		}
 	}
 	return parts, nil
+}
+
+// firstID returns the id that a topic had when the read first saw it.
+func (s *source) firstID(topic string, now kadm.TopicID) kadm.TopicID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ids == nil {
+		s.ids = map[string]kadm.TopicID{}
+	}
+	s.ids[topic] = cmp.Or(s.ids[topic], now)
+	return s.ids[topic]
+}
+
+// isReplaced reports whether a fetch has failed with err because another topic has the name now.
+func (s *source) isReplaced(ctx context.Context, topic string, err error) bool {
+	if !errors.Is(err, kerr.UnknownTopicID) && !errors.Is(err, kerr.InconsistentTopicID) {
+		return false
+	}
+	found, err := s.admin.ListTopicsWithInternal(ctx, topic)
+	now, there := found[topic]
+	return err == nil && there && now.Err == nil && s.firstID(topic, now.ID) != now.ID
+}
+
+func replaced(topic string) error {
+	return fmt.Errorf("topic %q was deleted and created again during the read; repeat the command to read "+
+		"the new one", topic)
 }
 
 // limit sets the offset range of each partition. Offsets outside the log are clamped to it. A time ends no

@@ -62,6 +62,8 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 			p.source.noteLoss(loss)
 		case !kerr.IsRetriable(problem.Err):
 			return nil, problem.Err
+		case p.source.isReplaced(ctx, problem.Topic, problem.Err):
+			return nil, replaced(problem.Topic)
 		case p.persists(problem):
 			return nil, fmt.Errorf("read %s-%d: %w", problem.Topic, problem.Partition, withHint(problem.Err))
 		default:
@@ -111,8 +113,11 @@ func (p *poller) persists(problem kgo.FetchError) bool {
 	return now.Sub(run.first) > retryTimeout
 }
 
-// withHint adds to a storage error where to find its cause, which Kafka's protocol does not carry.
+// withHint adds the cause to an error for which Kafka's protocol does not carry it.
 func withHint(err error) error {
+	if errors.Is(err, kerr.UnknownTopicID) {
+		return errors.New("its leader does not have the topic, which may have been deleted")
+	}
 	if errors.Is(err, kerr.KafkaStorageError) {
 		return fmt.Errorf("the leader cannot read its disk or the bucket, and its log says why: %w", err)
 	}

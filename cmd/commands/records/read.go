@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/adminclient/topics"
 	"github.com/chronik-go/chronik/internal/show"
 )
 
@@ -24,27 +26,32 @@ type Read struct {
 	session.RegistryFlags
 	Shape
 
-	Topics      []string `arg:"" optional:"" name:"topic" help:"Topics to read."`
-	TopicFlags  []string `short:"t" name:"topic" placeholder:"NAME" help:"The same as the argument."`
-	From        string   `short:"o" name:"from" aliases:"offset" default:"start" placeholder:"PLACE" help:"Where to begin: start, end, an offset, or a time such as 10m (ago), @1798108200 or \"2026-12-24 10:30\" (default start)."`
-	Beginning   bool     `name:"from-beginning" help:"The same as --from start."`
-	To          string   `name:"to" aliases:"until" placeholder:"PLACE" help:"Where to end, in the same words; what is there does not belong to it (default the end when the command starts)."`
-	Last        *int64   `name:"last" placeholder:"N" help:"Begin with the last N records of all that is read."`
-	Follow      bool     `short:"f" name:"follow" help:"Go on with new records until Ctrl-C."`
-	Partitions  []int32  `short:"p" name:"partition" aliases:"partitions" placeholder:"N" help:"Read only these partitions."`
-	Group       string   `short:"g" name:"group" placeholder:"NAME" help:"Read as a member of this group: from where it is, and noting what was printed. --from is for partitions that the group has not read."`
-	Uncommitted bool     `name:"uncommitted" xor:"isolation" help:"Read records of open and aborted transactions too."`
-	Isolation   string   `name:"isolation-level" xor:"isolation" placeholder:"LEVEL" help:"read_committed (default), or read_uncommitted, which is the same as --uncommitted."`
-
-	Count       int64    `short:"n" name:"count" aliases:"max-messages,num" placeholder:"N" help:"End after N records were printed."`
-	WithKey     *string  `name:"key" placeholder:"TEXT" help:"Print only records with this key; /TEXT/ is a regular expression that fits a part of it."`
-	WithValue   *string  `name:"value" placeholder:"TEXT" help:"Print only records whose value contains this text or fits /TEXT/."`
-	WithHeaders []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Print only records with this header; /TEXT/ is a regular expression."`
-	Conditions  []string `name:"where" sep:"none" placeholder:"JQ" help:"Print only records whose JSON value satisfies this jq condition, such as '.customer.tier == 2'."`
-	Columns     []string `name:"columns" aliases:"column" sep:"none" placeholder:"JQ,..." help:"Print these jq expressions in place of the record, such as '.id, city=.address.city, $$offset'; with tabs between them, or as --csv or --json."`
+	Topics     []string `arg:"" optional:"" name:"topic" help:"Names or patterns such as 'orders-*'."`
+	TopicFlags []string `short:"t" name:"topic" placeholder:"NAME" help:"The same as the argument."`
+	Selection
+	Columns []string `name:"columns" aliases:"column" sep:"none" placeholder:"JQ,..." help:"Print these jq expressions in place of the record, such as '.id, city=.address.city, $$offset'; with tabs between them, or as --csv or --json."`
 
 	NoDecode      bool    `name:"no-decode" aliases:"raw" xor:"decode" help:"Print and filter the stored bytes, also of keys and values that have a schema id."`
 	SchemaContext *string `name:"schema-context" xor:"decode" placeholder:"NAME" help:"Context of the schema registry in which ids are looked up (default the topic's schema.context)."`
+}
+
+// Selection has the flags that choose records, for read and copy.
+type Selection struct {
+	From        string  `short:"o" name:"from" aliases:"offset" default:"start" placeholder:"PLACE" help:"Where to begin: start, end, an offset, or a time such as 10m (ago), @1798108200 or \"2026-12-24 10:30\" (default start)."`
+	Beginning   bool    `name:"from-beginning" help:"The same as --from start."`
+	To          string  `name:"to" aliases:"until" placeholder:"PLACE" help:"Where to end, in the same words; what is there does not belong to it (default the end when the command starts)."`
+	Last        *int64  `name:"last" placeholder:"N" help:"Begin with the last N records of all that is read."`
+	Follow      bool    `short:"f" name:"follow" help:"Go on with new records until Ctrl-C."`
+	Partitions  []int32 `short:"p" name:"partition" aliases:"partitions" placeholder:"N" help:"Read only these partitions."`
+	Group       string  `short:"g" name:"group" placeholder:"NAME" help:"Read as a member of this group: from where it is, and committing what is written out. --from is for partitions that the group has not read."`
+	Uncommitted bool    `name:"uncommitted" xor:"isolation" help:"Read records of open and aborted transactions too."`
+	Isolation   string  `name:"isolation-level" xor:"isolation" placeholder:"LEVEL" help:"read_committed (default), or read_uncommitted, which is the same as --uncommitted."`
+
+	Count       int64    `short:"n" name:"count" aliases:"max-messages,num" placeholder:"N" help:"End after N records."`
+	WithKey     *string  `name:"key" placeholder:"TEXT" help:"Take only records with this key; /TEXT/ is a regular expression that fits a part of it."`
+	WithValue   *string  `name:"value" placeholder:"TEXT" help:"Take only records whose value contains this text or fits /TEXT/."`
+	WithHeaders []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Take only records with this header; /TEXT/ is a regular expression."`
+	Conditions  []string `name:"where" sep:"none" placeholder:"JQ" help:"Take only records whose JSON value satisfies this jq condition, such as '.customer.tier == 2'."`
 }
 
 // Where returns the flags of the session.
@@ -61,50 +68,76 @@ looks at the whole rest of the log. --follow prints each new record, whatever it
 If there is a schema registry, keys and values that have a schema id are printed and filtered as JSON.
 --json, --csv and --hex print that JSON in addition to the stored bytes.
 
---where and --columns also know $key, $headers, $topic, $partition, $offset and $timestamp. Warnings count
-the records that they cannot evaluate, such as those that are not JSON.`
+--where and --columns also know $key, $headers, $topic, $partition, $offset and $timestamp. If they cannot
+evaluate a record, the exit status is 1; ? tolerates that, as in '(.a.b > 2)?'.`
 }
 
 // Run reads.
 func (r *Read) Run(s *session.Session) error {
+	if r.Group != "" {
+		defer endWithOutput(s)()
+	}
+	plan, err := r.plan(s)
+	if err != nil {
+		return err
+	}
+	return r.perform(s, plan)
+}
+
+// readPlan is a read that has been checked, with its partitions.
+type readPlan struct {
+	source   *source
+	parts    []*partition
+	from, to ops.Position
+	out      *output
+}
+
+func (r *Read) plan(s *session.Session) (p readPlan, err error) {
 	if err := r.applyAliases(); err != nil {
-		return err
+		return p, err
 	}
-	from, to, err := r.places(time.Now())
-	if err != nil {
-		return err
+	if p.from, p.to, err = r.places(time.Now()); err != nil {
+		return p, err
 	}
-	out, err := r.printer(s)
-	if err != nil {
-		return err
+	if p.out, err = r.printer(s); err != nil {
+		return p, err
 	}
 	client, err := s.Client()
 	if err != nil {
-		return err
+		return p, err
 	}
-	source := &source{client: client, admin: kadm.NewClient(client), committed: !r.Uncommitted, note: s.Note}
-	parts, err := source.find(s.Context, r.Topics, r.Partitions)
+	p.source = &source{client: client, admin: kadm.NewClient(client), committed: !r.Uncommitted, note: s.Note}
+	names, err := topics.Expand(s.Context, p.source.admin, r.Topics)
 	if err != nil {
+		return p, err
+	}
+	if p.parts, err = p.source.find(s.Context, names, r.Partitions); err != nil {
+		return p, err
+	}
+	return p, p.source.resolve(s.Context, p.parts, &p.from, &p.to)
+}
+
+func (r *Read) perform(s *session.Session, p readPlan) (err error) {
+	if err := p.out.begin(); err != nil {
 		return err
 	}
-	if err := source.resolve(s.Context, parts, &from, &to); err != nil {
-		return err
-	}
-	if err := out.begin(); err != nil {
-		return err
-	}
-	report := r.watchTransactions(newHeldBack(s.Ops(), client, parts), to)
+	report := r.watchTransactions(newHeldBack(s.Ops(), p.source.client, p.parts), p.to)
 	if r.Group != "" {
-		err = r.asMember(s, source, parts, from, out)
+		err = r.asMember(s, p.source, p.parts, p.from, p.out)
 	} else {
-		err = r.ranges(s, source, parts, from, to, out)
+		err = r.ranges(s, p.source, p.parts, p.from, p.to, p.out)
 	}
-	defer report(err == nil && !out.full())
-	defer out.evaluator.finish()
-	if r.Follow && s.Context.Err() != nil && errors.Is(err, context.Canceled) {
+	defer report(err == nil && !p.out.full())
+	if unwritten := p.out.flush(); !errors.Is(err, unwritten) {
+		err = errors.Join(err, unwritten)
+	}
+	if r.Follow && s.Interrupted(err) {
 		err = nil // Ctrl-C is the way to end it
 	}
-	return errors.Join(err, out.flush(), out.decoder.finish(), source.lost)
+	if errors.Is(context.Cause(s.Context), errClosedOutput) || errors.Is(err, syscall.EPIPE) {
+		err = errClosedOutput
+	}
+	return errors.Join(err, p.out.decoder.finish(), p.out.evaluator.finish(), p.source.lost)
 }
 
 // applyAliases translates the flags that are spelled as in Kafka's console consumer.
@@ -184,7 +217,7 @@ func (r *Read) ranges(
 func (r *Read) print(
 	ctx context.Context, s *session.Session, records *merged, total int64, out *output,
 ) error {
-	if isFile(s.Stdout) {
+	if isFile(s.Stdout) && out.sink == nil {
 		progress := s.Progress("offsets read", total, show.Count)
 		defer progress.End()
 		records.passed = progress.Add

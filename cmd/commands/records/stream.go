@@ -179,6 +179,9 @@ func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 		if err == nil || ctx.Err() != nil {
 			return records, err
 		}
+		if s.source.isReplaced(ctx, s.part.topic, err) {
+			return nil, replaced(s.part.topic)
+		}
 		final := errors.Is(err, errDamaged) || errors.Is(err, kerr.UnknownTopicOrPartition)
 		if final || !retriable.Error(err) || time.Since(began) > retryTimeout {
 			return nil, fmt.Errorf("read %s from offset %d: %w", &s.part, s.part.next, withHint(err))

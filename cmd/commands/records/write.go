@@ -27,9 +27,8 @@ type Write struct {
 	Headers      []string `short:"H" name:"header" sep:"none" placeholder:"NAME=TEXT" help:"Give this header to all records."`
 	Tombstones   bool     `name:"tombstones" help:"A line without a value deletes what has its key."`
 	Whole        bool     `name:"whole" help:"The whole input is one record, byte for byte."`
-	Partition    *int32   `short:"p" name:"partition" placeholder:"N" help:"Write to this partition (default by key, and where JSON or CSV names one, to that)."`
-	ByKey        bool     `name:"by-key" help:"Choose partitions by key, whatever JSON or CSV says."`
-	Compression  string   `short:"z" name:"compression" aliases:"compression-codec" enum:"none,gzip,snappy,lz4,zstd" default:"none" placeholder:"NAME" help:"gzip, snappy, lz4, zstd or none (default none)."`
+	Partition    *int32   `short:"p" name:"partition" placeholder:"N" help:"Write to this partition (default by key, or the one that JSON or CSV names)."`
+	Placement
 
 	CSV         bool     `name:"csv" help:"The input is CSV with a header row: what read --csv prints, or any table, whose rows become JSON objects."`
 	Separator   string   `name:"separator" placeholder:"CHAR" help:"Separator for --csv: comma, semicolon, tab or the vertical bar (default that of the first row)."`
@@ -39,6 +38,24 @@ type Write struct {
 	TimeColumn  string   `name:"time-column" placeholder:"NAME" help:"CSV column with the time of the record."`
 
 	subjectFlags
+	NoDecode bool `name:"no-decode" aliases:"raw" help:"Write the stored bytes of JSON or CSV, and ignore changes of key_decoded and value_decoded."`
+}
+
+// Placement has the flags that say how records are stored, for write and copy.
+type Placement struct {
+	ByKey        bool   `name:"by-key" help:"Choose partitions by key, whatever partitions the records had."`
+	Compression  string `short:"z" name:"compression" aliases:"compression-codec" enum:"none,gzip,snappy,lz4,zstd" default:"none" placeholder:"NAME" help:"gzip, snappy, lz4, zstd or none (default none)."`
+	AsIs         bool   `name:"as-is" help:"Do not read where the topic has its keys: records keep their partitions, and a tombstone may miss its key."`
+	NewTimes     bool   `name:"new-times" help:"Give the records the present time in place of their own."`
+	AllowExpired bool   `name:"allow-expired" help:"Write records that are older than the topic's retention, which may delete them at once."`
+}
+
+// operation returns a write to a topic with these flags.
+func (p *Placement) operation(s *session.Session, topic string) *records.Write {
+	return &records.Write{
+		Topic: topic, ByKey: p.ByKey, Compression: p.Compression, AsIs: p.AsIs, NewTimes: p.NewTimes,
+		AllowExpired: p.AllowExpired, Scan: scanner(s),
+	}
 }
 
 // Where returns the flags of the session.
@@ -51,8 +68,11 @@ headers, times and partitions:
 
     chronik-server read --json orders | chronik-server write --json copy
 
-If that creates the topic, it gets as many partitions as the topic that the records name. For a copy from
-another cluster, create the topic first.
+If that creates the topic, it gets the partitions and the retention of the topic that the records name. For a
+copy from another cluster, create the topic first. A record changes its partition where its key would
+otherwise be in two, and a changed key_decoded or value_decoded is stored.
+
+For tombstones, a compacted topic is read first, and each goes wherever its key is.
 
 A record needs no more than {"value":"text"}. The output of kcat -J and rpk is accepted too.
 
@@ -83,11 +103,10 @@ func (w *Write) Run(s *session.Session) error {
 		return err
 	}
 	defer file.Close()
-	write := records.Write{
-		Topic: w.Topic, Input: file, InputBytes: size, JSON: w.JSON, Whole: w.Whole, FixedKey: w.FixedKey,
-		Headers: w.Headers, Tombstones: w.Tombstones, Partition: w.Partition, ByKey: w.ByKey,
-		Compression: w.Compression, CSV: csv, Encoders: encoders,
-	}
+	write := w.operation(s, w.Topic)
+	write.Input, write.InputBytes, write.JSON, write.CSV, write.Whole = file, size, w.JSON, csv, w.Whole
+	write.FixedKey, write.Headers, write.Tombstones = w.FixedKey, w.Headers, w.Tombstones
+	write.Partition, write.Encoders, write.NoDecode = w.Partition, encoders, w.NoDecode
 	if w.KeySeparator != nil {
 		write.KeySeparator = new(unescape(*w.KeySeparator))
 	}

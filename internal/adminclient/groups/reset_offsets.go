@@ -21,6 +21,7 @@ type Seek struct {
 	Group string   // It may be a new group if Topic is set.
 	To    string   // "start", "end", an offset, a shift such as "-100", or a time for ops.Moment.
 	Like  string   // A group whose offsets are copied, in place of To.
+	File  []byte   // The text of a file with offsets, in place of To, unless it is nil.
 	Topic []string // Selections such as "orders" or "orders:0-3,7". Empty means all topics of the group.
 	Yes   bool     // Skip the confirmation.
 }
@@ -88,24 +89,22 @@ func offsetText(offset *int64) string {
 
 func (k *Seek) prepare(s *ops.Session) (*cluster, *Group, []Move, error) {
 	to := target{kind: likeGroup, group: k.Like}
-	if k.Like == "" {
-		var err error
-		if to, err = parseTarget(k.To, time.Now()); err != nil {
-			return nil, nil, nil, err
-		}
+	selections, err := parseSelections(k.Topic)
+	switch {
+	case err != nil:
+	case k.File != nil:
+		to.saved, err = parseOffsets(k.File, k.Group)
+	case k.Like == "":
+		to, err = parseTarget(k.To, time.Now())
 	}
-	selections := make([]selection, len(k.Topic))
-	for i, text := range k.Topic {
-		var err error
-		if selections[i], err = parseSelection(text); err != nil {
-			return nil, nil, nil, err
-		}
+	if err != nil {
+		return nil, nil, nil, err
 	}
 	c, err := connect(s)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	g, err := c.emptyGroup(k.Group, len(selections) > 0)
+	g, err := c.emptyGroup(k.Group, len(selections) > 0 || k.File != nil)
 	if err != nil {
 		return nil, nil, nil, err
 	}

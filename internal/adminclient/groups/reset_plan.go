@@ -18,12 +18,14 @@ import (
 // auto.offset.reset.
 func (c *cluster) plan(g *Group, to target, selections []selection) ([]Move, error) {
 	topics := g.topics()
-	var like kadm.OffsetResponses
-	if to.kind == likeGroup {
+	like := to.saved
+	if to.kind == likeGroup && like == nil {
 		var err error
 		if like, err = c.positionsLike(to.group); err != nil {
 			return nil, err
 		}
+	}
+	if like != nil {
 		topics = like.Partitions().Topics()
 	}
 	selections, err := expandPatterns(topics, selections)
@@ -34,6 +36,9 @@ func (c *cluster) plan(g *Group, to target, selections []selection) ([]Move, err
 		return nil, nil
 	}
 	partitions, err := c.partitions(g, selections)
+	if err == nil {
+		err = c.checkSaved(to.saved, partitions)
+	}
 	if err != nil {
 		return nil, err
 	}

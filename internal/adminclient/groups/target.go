@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
@@ -14,6 +16,7 @@ type target struct {
 	number int64     // an offset, or how far to move
 	moment time.Time // of the first record to read
 	group  string
+	saved  kadm.OffsetResponses // With likeGroup, these are from a file, unless they are nil.
 }
 
 type targetKind uint8
@@ -76,6 +79,16 @@ type selection struct {
 
 // maxPartitions bounds what a range can ask for.
 const maxPartitions = 1 << 20
+
+func parseSelections(texts []string) (selections []selection, err error) {
+	selections = make([]selection, len(texts))
+	for i, text := range texts {
+		if selections[i], err = parseSelection(text); err != nil {
+			return nil, err
+		}
+	}
+	return selections, nil
+}
 
 // parseSelection reads "orders", "orders:3" and "orders:0-3,7". Names of topics have no colon.
 func parseSelection(text string) (selection, error) {

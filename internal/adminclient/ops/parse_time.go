@@ -9,14 +9,12 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/datetime"
 )
 
 // TimeHelp lists the main formats of ParseTime, for help texts and errors.
 const TimeHelp = `"10m" or "2d" ago, "2026-12-24", "2026-12-24 10:30", "2026-12-24T10:30:05Z", ` +
 	`or seconds or milliseconds since 1970`
-
-// maxTimeBytes is more than any spelling of a time needs.
-const maxTimeBytes = 200
 
 // errNoTime is the cause for a text that resembles none of the formats.
 var errNoTime = errors.New("write " + TimeHelp)
@@ -42,15 +40,15 @@ func ParseTimestamp(text string, now time.Time) (time.Time, error) {
 }
 
 func parseTime(text string, now time.Time) (time.Time, error) {
-	if len(text) > maxTimeBytes {
+	if len(text) > datetime.MaxBytes {
 		return time.Time{}, errNoTime
 	}
-	// The two most common forms in files avoid the regular expressions, which cost more than producing a record.
+	// The common forms in files come before the regular expressions, which cost more than producing a record.
 	if text != "" && strings.TrimLeft(text, "0123456789") == "" {
 		return parseUnixTime(text, "", "")
 	}
-	if wall, err := time.Parse(time.DateTime, strings.Replace(text, "T", " ", 1)); err == nil {
-		return inZone(wall, "", now.Location())
+	if found, err := datetime.Parse(text, now.Location()); err == nil {
+		return found, nil
 	}
 	text = normalizeSpaces(text)
 	if parts := unixTime.FindStringSubmatch(ungroup(text)); parts != nil {
@@ -65,7 +63,11 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 		}
 		return now.Add(-ago), nil
 	}
-	return parseDateTime(strings.ToUpper(text), now.Location())
+	found, err := datetime.Parse(text, now.Location())
+	if errors.Is(err, datetime.ErrUnknownSpelling) {
+		err = errNoTime
+	}
+	return found, err
 }
 
 // shortUnits turns "2 hours ago" into "2h".

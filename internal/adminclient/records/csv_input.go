@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/internal/schema/serde"
+	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/internal/textfile"
 )
@@ -28,10 +28,10 @@ type CSV struct {
 // csvInput turns rows into records.
 type csvInput struct {
 	*CSV
-	rows     csvRows
-	json     decoder // It reads the cells with record headers.
-	encoders Encoders
-	note     func(format string, values ...any)
+	rows    csvRows
+	json    decoder // It reads the cells with record headers.
+	decoded decodedFields
+	note    func(format string, values ...any)
 
 	names  []string       // The names of the columns, or nil until they are known.
 	fields map[string]int // The index of the column for each of recordColumns that has one.
@@ -49,9 +49,9 @@ const noColumn = -1
 
 // member is a named column in the JSON object of a row.
 type member struct {
-	serde.FieldType // It is zero unless the schema of the value has the column.
-	column          int
-	prefix          []byte // The quoted name and a colon.
+	schema.FieldType
+	column int
+	prefix []byte // The quoted name and a colon.
 }
 
 // next returns the next record and the number of its first line.
@@ -132,14 +132,15 @@ func (c *csvInput) prepareRows() {
 		partition: at("partition"), headers: at("headers"), encoding: at("encoding"),
 		keyDecoded: at("key_decoded"), valueDecoded: at("value_decoded"),
 	}
-	var types map[string]serde.FieldType
-	if c.encoders.Value != nil {
-		types = c.encoders.Value.FieldTypes(c.names)
-	}
 	for i, name := range c.names {
-		if name != "" {
-			c.members = append(c.members, member{types[name], i, append(show.AppendJSON(nil, name), ':')})
+		if name == "" {
+			continue
 		}
+		field := member{schema.FieldType{Text: true, Nullable: true}, i, append(show.AppendJSON(nil, name), ':')}
+		if c.decoded.encoders.Value != nil {
+			field.FieldType = c.decoded.encoders.Value.FieldType(name)
+		}
+		c.members = append(c.members, field)
 	}
 }
 
@@ -246,11 +247,15 @@ func (c *csvInput) record(row []string) (*kgo.Record, error) {
 			return nil, err
 		}
 	}
-	key, value := kept(c.cell(row, c.at.keyDecoded)), kept(c.cell(row, c.at.valueDecoded))
-	if err := c.encoders.preferDecoded(&one, key, value); err != nil {
+	decoded := decodedJSON{key: kept(c.cell(row, c.at.keyDecoded)), value: kept(c.cell(row, c.at.valueDecoded))}
+	if err := c.decoded.prefer(&one, decoded); err != nil {
 		return nil, err
 	}
-	return one.record(memory)
+	record, err := one.record(memory)
+	if err != nil {
+		return nil, err
+	}
+	return record, c.decoded.correct(record, decoded)
 }
 
 // decodeCell applies one word of the column encoding.
@@ -277,33 +282,39 @@ func (l *line) decodeCell(word string) (err error) {
 	return nil
 }
 
-// appendObject appends a row as JSON. Cells are strings unless a schema says otherwise, since CSV does not
-// say whether 007 or 1,5 is a number.
+// appendObject appends a row as JSON. An empty cell is null, or is left out if its field allows only that.
+// As in PostgreSQL's CSV, one in quotes is an empty string.
 func (c *csvInput) appendObject(b []byte, row []string) []byte {
 	b = append(b, '{')
 	first := len(b)
 	for _, field := range c.members {
-		cell := strings.TrimSpace(row[field.column])
-		if field.Named && (cell == "" || cell[0] == '{' || cell[0] == '[') {
-			field.Unquoted = true
-		}
-		if field.Unquoted && !field.Nullable && cell == "" {
+		cell := row[field.column]
+		isNull := !field.Text && !hasText(cell) ||
+			cell == "" && (field.Nullable || field.Optional) && !c.rows.isQuoted(field.column)
+		if isNull && !field.Nullable {
 			continue
 		}
 		if len(b) > first {
 			b = append(b, ',')
 		}
-		b = append(b, field.prefix...)
-		switch {
-		case field.Unquoted && cell == "":
+		if b = append(b, field.prefix...); isNull {
 			b = append(b, "null"...)
-		case field.Unquoted && (strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false")):
-			b = append(b, strings.ToLower(cell)...)
-		case field.Unquoted && json.Valid([]byte(cell)):
-			b = append(b, cell...)
-		default:
-			b = show.AppendJSON(b, row[field.column])
+		} else {
+			b = field.appendCell(b, cell)
 		}
 	}
 	return append(b, '}')
+}
+
+// appendCell appends a string unless a schema says otherwise, since CSV does not say whether 007 or 1,5 is a
+// number.
+func (m *member) appendCell(b []byte, cell string) []byte {
+	switch trimmed := strings.TrimSpace(cell); {
+	case m.Text && !(m.Nested && strings.IndexAny(trimmed, "{[") == 0):
+	case strings.EqualFold(trimmed, "true"), strings.EqualFold(trimmed, "false"):
+		return append(b, strings.ToLower(trimmed)...)
+	case json.Valid([]byte(trimmed)):
+		return append(b, trimmed...)
+	}
+	return show.AppendJSON(b, cell)
 }

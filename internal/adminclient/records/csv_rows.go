@@ -36,6 +36,10 @@ type csvRows struct {
 	pending   []byte // The part of the current line that the parser has not read.
 	rowBytes  int
 	rowLine   int // The first line of the current row.
+
+	text        []byte // The lines that the parser has got for the current row.
+	lineStarts  []int  // They index text.
+	linesBefore int    // The number of lines that the parser has got for earlier rows.
 }
 
 var (
@@ -51,6 +55,8 @@ func (r *csvRows) next() ([]string, error) {
 		}
 	}
 	for {
+		r.linesBefore += len(r.lineStarts)
+		r.text, r.lineStarts = r.text[:0], r.lineStarts[:0]
 		row, err := r.parser.Read()
 		r.rowBytes = 0
 		switch {
@@ -66,6 +72,13 @@ func (r *csvRows) next() ([]string, error) {
 			return row, nil
 		}
 	}
+}
+
+// isQuoted reports whether a cell of the current row is in quotes, which the parser does not tell.
+func (r *csvRows) isQuoted(cell int) bool {
+	line, column := r.parser.FieldPos(cell)
+	at := r.lineStarts[line-r.linesBefore-1] + column - 1
+	return at < len(r.text) && r.text[at] == '"'
 }
 
 func hasText(cell string) bool { return strings.TrimSpace(cell) != "" }
@@ -112,13 +125,19 @@ func detectSeparator(row string) (best rune, err error) {
 
 // Read implements io.Reader for the parser.
 func (r *csvRows) Read(into []byte) (int, error) {
-	if len(r.pending) == 0 {
+	for len(r.pending) == 0 {
 		if err := r.fill(); err != nil {
 			return 0, err
 		}
+		if r.rowBytes == 0 { // The parser would skip this empty line, and text would grow without a bound.
+			r.pending = nil
+		}
 	}
 	n := copy(into, r.pending)
-	r.pending = r.pending[n:]
+	if len(r.text) == 0 || r.text[len(r.text)-1] == '\n' {
+		r.lineStarts = append(r.lineStarts, len(r.text))
+	}
+	r.text, r.pending = append(r.text, into[:n]...), r.pending[n:]
 	return n, nil
 }
 

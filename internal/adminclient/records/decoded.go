@@ -48,11 +48,15 @@ func (f *DecodedField) Or(stored []byte) []byte {
 
 // AppendDecodedLine is like AppendLine, and adds value_schema_id and value_schema_guid where they are known,
 // with either value_decoded or value_decode_error, and the same for the key. The stored bytes stay, so Write
-// restores the record exactly.
+// restores the record exactly, and decoded_crc tells it whether the decoded fields were edited.
 func AppendDecodedLine(b []byte, record *kgo.Record, decoded *Decoded) []byte {
 	const end = "}\n"
 	b = AppendLine(b, record)
-	b = decoded.Key.appendJSON(b[:len(b)-len(end)], `,"key`)
+	if b = b[:len(b)-len(end)]; decoded.Key.JSON != nil || decoded.Value.JSON != nil {
+		key, value := show.EscapeJSON(decoded.Key.JSON), show.EscapeJSON(decoded.Value.JSON)
+		b = appendCRC(append(b, `,"decoded_crc":`...), key, value)
+	}
+	b = decoded.Key.appendJSON(b, `,"key`)
 	return append(decoded.Value.appendJSON(b, `,"value`), end...)
 }
 

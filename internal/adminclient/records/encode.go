@@ -57,21 +57,3 @@ func encode(encoder *serde.Encoder, data []byte) ([]byte, error) {
 	}
 	return nil, errors.New(err.Error()) // A wrapped io.EOF would count as the end of the input.
 }
-
-// preferDecoded replaces the stored key and value of a line by their decoded forms, where these are given and
-// will be encoded.
-func (e Encoders) preferDecoded(l *line, key, value []byte) error {
-	if len(key) > 0 && e.Key != nil {
-		l.Key, l.KeyBase64 = text{given: true, bytes: key}, encoded{}
-	}
-	if len(value) > 0 && e.Value != nil {
-		l.Value, l.ValueBase64 = text{given: true, bytes: value}, encoded{}
-	}
-	switch {
-	case len(key) > 0 && !l.Key.given && !l.KeyBase64.given:
-		return errors.New("key_decoded without key needs --key-subject")
-	case len(value) > 0 && !l.Value.given && !l.ValueBase64.given:
-		return errors.New("value_decoded without value needs --value-subject")
-	}
-	return nil
-}

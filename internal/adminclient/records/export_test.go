@@ -16,7 +16,7 @@ func WriteAll(ctx context.Context, connect func(...kgo.Opt) *kgo.Client, topic s
 	p := &producer{
 		client: connect(kgo.DefaultProduceTopic(topic), kgo.WithHooks(throttle), refusals.watch(connect()), kgo.RecordDeliveryTimeout(0),
 			kgo.ProducerBatchCompression(kgo.NoCompression())),
-		alive: alive, giveUp: giveUp, throttle: throttle, refusals: refusals, topic: topic, failed: make(chan struct{}), written: map[int32]*span{},
+		alive: alive, giveUp: giveUp, throttle: throttle, refusals: refusals, to: &target{topic: topic, maxMessageBytes: maxRecordBytes, retention: -1}, failed: make(chan struct{}), written: map[int32]*span{},
 	}
 	err = p.writeAll(ctx, next)
 	return p.count, throttle.until(), err

@@ -44,9 +44,9 @@ func (r *stickyReader) Read(into []byte) (n int, err error) {
 	return n, r.err
 }
 
-// atLine adds a line number to an error. It returns nil and io.EOF unchanged.
+// atLine adds a line number to an error, unless it is 0. It returns nil and io.EOF unchanged.
 func atLine(number int, err error) error {
-	if err == nil || errors.Is(err, io.EOF) {
+	if err == nil || number == 0 || errors.Is(err, io.EOF) {
 		return err
 	}
 	return fmt.Errorf("line %d: %w", number, err)

@@ -188,9 +188,11 @@ func (d *decoder) field(name []byte, into *toolLine) bool {
 	case "timestamp":
 		into.Timestamp = d.text()
 	case "key_decoded":
-		into.KeyDecoded = slices.Clone(d.value())
+		into.Decoded.key = slices.Clone(d.value())
 	case "value_decoded":
-		into.ValueDecoded = slices.Clone(d.value())
+		into.Decoded.value = slices.Clone(d.value())
+	case "decoded_crc":
+		into.Decoded.crc = d.text().bytes
 	case "tstype", "broker", "key_schema_id", "value_schema_id", "key_schema_guid", "value_schema_guid",
 		"key_decode_error", "value_decode_error":
 		d.value()

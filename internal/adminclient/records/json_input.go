@@ -20,11 +20,11 @@ var (
 // jsonInput finds the JSON objects of an input: one on each line, indented over several lines as rpk and jq
 // print them, or in an array. A decoder on the whole input would know no line numbers and no size limit.
 type jsonInput struct {
-	in       *input
-	encoders Encoders
-	decoder  decoder
-	rest     []byte // The unread part of the current line.
-	inArray  bool
+	in      *input
+	decoded decodedFields
+	decoder decoder
+	rest    []byte // The unread part of the current line.
+	inArray bool
 }
 
 // next returns the next record and the number of its first line.
@@ -103,10 +103,14 @@ func (j *jsonInput) parse(object []byte) (*kgo.Record, error) {
 	if err := j.decoder.decode(object, func() { j.decoder.line(&one) }); err != nil {
 		return nil, err
 	}
-	if err := j.encoders.preferDecoded(&one.line, one.KeyDecoded, one.ValueDecoded); err != nil {
+	if err := j.decoded.prefer(&one.line, one.Decoded); err != nil {
 		return nil, err
 	}
-	return one.record(j.decoder.blocks)
+	record, err := one.record(j.decoder.blocks)
+	if err != nil {
+		return nil, err
+	}
+	return record, j.decoded.correct(record, one.Decoded)
 }
 
 // scanBraces adds the braces of a line to depth. It returns the index after the brace that brings depth to

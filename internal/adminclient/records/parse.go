@@ -22,8 +22,8 @@ type line struct {
 // toolLine adds the fields that kcat -J, rpk topic consume and AppendDecodedLine print.
 type toolLine struct {
 	line
-	Payload, TS, Timestamp   text
-	KeyDecoded, ValueDecoded []byte
+	Payload, TS, Timestamp text
+	Decoded                decodedJSON
 }
 
 // record returns the record of a line. Its partition is anyPartition if the line names none, and its topic is

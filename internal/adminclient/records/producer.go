@@ -31,13 +31,14 @@ type producer struct {
 	client   *kgo.Client
 	alive    context.Context // ends when no answer is waited for any more
 	giveUp   context.CancelFunc
-	topic    string
+	to       *target
 	progress *show.Progress // nil if a person types
 	failed   chan struct{}  // closed at the first failure
 	throttle *throttle
 	refusals *refusals
 
-	retainedFrom int64 // The oldest timestamp that the topic keeps, in Unix milliseconds.
+	largeClient    func() (*kgo.Client, error) // It connects at its first call; see sendLarge.
+	isSendingLarge atomic.Bool
 
 	sending sync.Mutex
 	stopped bool // guarded by sending
@@ -45,7 +46,7 @@ type producer struct {
 	mu      sync.Mutex
 	written map[int32]*span
 	count   int64
-	expired int64 // The acknowledged records from before retainedFrom.
+	expired int64 // The acknowledged records that are older than the retention.
 	err     error // the first failure
 }
 
@@ -59,28 +60,38 @@ type span struct {
 
 func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*producer, error) {
 	throttle, refusals := new(throttle), new(refusals)
-	client, err := s.Client(
-		kgo.WithHooks(throttle), refusals.watch(to.client),
-		kgo.DefaultProduceTopic(to.topic),
-		kgo.RecordDeliveryTimeout(0), // it counts from the time of the record, which can be years ago
-		kgo.RecordPartitioner(explicitPartitioner{kgo.StickyKeyPartitioner(nil)}),
-		kgo.ProducerBatchCompression(codec), kgo.ProducerBatchMaxBytesFn(to.batchBytes),
-		kgo.MaxBufferedBytes(max(bufferedBytes, 2*to.maxMessageBytes)),
-	)
+	connect := func(more ...kgo.Opt) (*kgo.Client, error) {
+		return s.Client(append(more,
+			kgo.WithHooks(throttle), refusals.watch(to.client),
+			kgo.DefaultProduceTopic(to.topic),
+			kgo.RecordDeliveryTimeout(0), // it counts from the time of the record, which can be years ago
+			kgo.RecordPartitioner(explicitPartitioner{kgo.StickyKeyPartitioner(nil)}),
+		)...)
+	}
+	client, err := connect(kgo.ProducerBatchCompression(codec), kgo.ProducerBatchMaxBytesFn(to.batchBytes),
+		kgo.MaxBufferedBytes(max(bufferedBytes, 2*to.maxMessageBytes)))
+	largeClient := sync.OnceValues(func() (*kgo.Client, error) {
+		return connect(kgo.WithCompressor(to.compressor), kgo.ProducerBatchMaxBytes(maxRecordBytes))
+	})
 	alive, giveUp := context.WithCancel(context.WithoutCancel(s.Context))
 	return &producer{
-		client: client, alive: alive, giveUp: giveUp, throttle: throttle, retainedFrom: to.retainedFrom(),
-		refusals: refusals, topic: to.topic, failed: make(chan struct{}), written: map[int32]*span{},
+		client: client, largeClient: largeClient, alive: alive, giveUp: giveUp, throttle: throttle,
+		refusals: refusals, to: to, failed: make(chan struct{}), written: map[int32]*span{},
 	}, err
 }
 
 // writeAll sends records until there are no more, one is broken or refused, or the command is ended. When it
 // returns, all that was sent has been answered.
 func (p *producer) writeAll(ctx context.Context, next func() (*kgo.Record, error)) error {
+	return p.run(ctx, func() error { return p.sendAll(next) })
+}
+
+// run is like writeAll for a function that calls send itself.
+func (p *producer) run(ctx context.Context, sendAll func() error) error {
 	defer p.giveUp()
 	read := make(chan error, 1)
 	go func() { // reading a terminal cannot be cut short
-		err := ops.CatchPanic(func() error { return p.sendAll(next) })
+		err := ops.CatchPanic(sendAll)
 		if unsent := p.client.Flush(p.alive); err == nil {
 			err = unsent
 		}
@@ -98,7 +109,7 @@ func (p *producer) writeAll(ctx context.Context, next func() (*kgo.Record, error
 		p.progress.End()
 		p.progress = nil
 	}
-	if p.err != nil && !errors.Is(p.err, context.Canceled) {
+	if p.err != nil && (err == nil || !errors.Is(p.err, context.Canceled) && !errors.Is(p.err, errStopped)) {
 		err = p.err
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
@@ -130,7 +141,8 @@ func (p *producer) wait(ctx context.Context, read <-chan error) error {
 			if until := p.throttle.until(); until.After(moved) {
 				moved = until
 			}
-			if time.Since(moved) >= stallTimeout && p.client.BufferedProduceRecords() > 0 {
+			isWaiting := p.client.BufferedProduceRecords() > 0 || p.isSendingLarge.Load()
+			if time.Since(moved) >= stallTimeout && isWaiting {
 				p.giveUp()
 				return p.refusals.explainStall(kgo.ErrRecordTimeout)
 			}
@@ -171,10 +183,23 @@ func (p *producer) sendAll(next func() (*kgo.Record, error)) error {
 func (p *producer) send(record *kgo.Record) bool {
 	p.sending.Lock()
 	defer p.sending.Unlock()
-	if !p.stopped {
+	switch {
+	case p.stopped:
+	case plainBatchBytes(record) > p.to.maxMessageBytes:
+		p.sendLarge(record)
+	default:
 		p.client.Produce(p.alive, record, p.onProduced)
 	}
 	return !p.stopped
+}
+
+// flush reports whether all records that were sent have been acknowledged, and waits for that.
+func (p *producer) flush() bool {
+	_ = p.client.Flush(p.alive) // If it is given up, records remain in the buffer or fail.
+	isAnswered := p.client.BufferedProduceRecords() == 0
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return isAnswered && p.err == nil
 }
 
 func (p *producer) onProduced(record *kgo.Record, err error) {
@@ -188,7 +213,7 @@ func (p *producer) onProduced(record *kgo.Record, err error) {
 		return
 	}
 	p.count++
-	if millis := record.Timestamp.UnixMilli(); millis >= 0 && millis < p.retainedFrom {
+	if p.to.isExpired(record) {
 		p.expired++
 	}
 	if p.progress != nil {
@@ -224,7 +249,7 @@ func (p *producer) result(s *ops.Session, to *target) *Written {
 	for _, number := range slices.Sorted(maps.Keys(p.written)) {
 		spans = append(spans, *p.written[number])
 	}
-	return &Written{Topic: p.topic, Records: p.count, Partitions: spans, Expired: p.expired}
+	return &Written{Topic: to.topic, Records: p.count, Partitions: spans, Expired: p.expired}
 }
 
 func (w *Written) print(s *ops.Session) error {
@@ -248,9 +273,6 @@ func (w *Written) print(s *ops.Session) error {
 	}
 	return s.Line("%s, partition %d, %s %d", total, one.Partition, place, one.Last)
 }
-
-// anyPartition is the partition of a record that goes by its key.
-const anyPartition = -1
 
 // explicitPartitioner sends a record to the partition that it names, and partitions the other records by key.
 type explicitPartitioner struct{ kgo.Partitioner }

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -9,14 +10,13 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/schema/serde"
 	"github.com/chronik-go/chronik/internal/show"
 )
 
@@ -28,12 +28,24 @@ type target struct {
 	maxMessageBytes int // bytes of a batch with one record
 
 	// matchOrigin is set from the creation of the topic until its first record, whose topic it takes.
-	matchOrigin func(origin string) error
+	matchOrigin func(origin string, withPartitions bool) error
+
+	configs map[string]string // It is empty if the configs cannot be read.
 
 	retention      time.Duration // The age of a timestamp at which its record may be deleted. Negative: never.
 	retentionKnown bool          // If it is false, retention is Kafka's default.
 
+	retainedFrom int64 // The oldest timestamp that retention kept at the start, in Unix milliseconds.
+
+	mayCompact       bool // It is true if the configs cannot be read.
+	setsTimes        bool // It replaces the times of records by those of their appends.
 	validatesSchemas bool // It is false if the configs cannot be read.
+	subjects         serde.Subjects
+
+	// Each of these is nil unless the options of the write allow its use.
+	keys       *topicKeys
+	schemas    *schemas
+	compressor *fitter
 }
 
 const (
@@ -45,8 +57,9 @@ const (
 	createdWithin = 3 * time.Second // a topic that the cluster creates when it is asked for
 )
 
-// openTarget looks up a topic. A missing topic is created if the cluster allows automatic topic creation.
-func openTarget(s *ops.Session, topic string) (*target, error) {
+// openTarget looks up a topic. A missing topic is created like the topic model, or if that is empty, where the
+// cluster allows automatic topic creation.
+func openTarget(s *ops.Session, topic, model string) (*target, error) {
 	client, err := s.Client()
 	if err != nil {
 		return nil, err
@@ -60,11 +73,11 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 		problem := found[topic].Err
 		if problem == nil && len(found[topic].Partitions) > 0 {
 			to := &target{client: client, topic: topic, partitions: len(found[topic].Partitions)}
-			if created {
+			to.setConfigs(readConfigs(s.Context, admin, topic))
+			if created && model == "" {
 				s.Note("topic %s is new; the cluster has made it", show.Text(topic))
-				to.matchOrigin = func(origin string) error { return to.addPartitionsOf(s, origin) }
+				to.matchOrigin = func(origin string, all bool) error { return to.becomeLike(s, origin, all) }
 			}
-			to.readConfigs(s, admin)
 			return to, nil
 		}
 		missing := problem == nil || errors.Is(problem, kerr.UnknownTopicOrPartition)
@@ -84,26 +97,30 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 			continue
 		}
 		created = true
-		req := kmsg.NewPtrMetadataRequest()
-		req.AllowAutoTopicCreation = true
-		wanted := kmsg.NewMetadataRequestTopic()
-		wanted.Topic = &topic
-		req.Topics = append(req.Topics, wanted)
-		if _, err := req.RequestWith(s.Context, client); err != nil {
+		if err := create(s, client, topic, model); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// readConfigs sets the fields that depend on the configs of the topic.
-func (t *target) readConfigs(s *ops.Session, admin *kadm.Client) {
-	found, _ := admin.DescribeTopicConfigs(s.Context, t.topic) // Without them, Kafka's defaults are assumed.
+// readConfigs returns the configs of a topic, or none if they cannot be read.
+func readConfigs(ctx context.Context, admin *kadm.Client, topic string) map[string]string {
+	found, _ := admin.DescribeTopicConfigs(ctx, topic) // Without them, Kafka's defaults are assumed.
 	configs := map[string]string{}
 	for _, topic := range found {
 		for _, one := range topic.Configs {
 			configs[one.Key] = one.MaybeValue()
 		}
 	}
+	return configs
+}
+
+// setConfigs sets the fields that depend on the configs of the topic.
+func (t *target) setConfigs(configs map[string]string) {
+	policy := configs["cleanup.policy"]
+	t.configs, t.mayCompact = configs, policy == "" || strings.Contains(policy, "compact")
+	t.setsTimes = configs["message.timestamp.type"] == "LogAppendTime"
+	t.subjects = SubjectsOf(t.topic, kafkaconfig.SchemaValidationOf(configs))
 	t.validatesSchemas = kafkaconfig.SchemaValidationOf(configs).Enabled()
 	t.maxMessageBytes = defaultMaxMessageBytes
 	if bytes, err := strconv.Atoi(configs["max.message.bytes"]); err == nil && bytes > 0 {
@@ -113,30 +130,30 @@ func (t *target) readConfigs(s *ops.Session, admin *kadm.Client) {
 	switch t.retentionKnown = err == nil; {
 	case err != nil:
 		t.retention = defaultRetention
-	case !strings.Contains(configs["cleanup.policy"], "delete"),
-		configs["message.timestamp.type"] == "LogAppendTime", millis > math.MaxInt64/int64(time.Millisecond):
+	case !strings.Contains(policy, "delete"), t.setsTimes, millis > math.MaxInt64/int64(time.Millisecond):
 		t.retention = -1
 	default:
 		t.retention = time.Duration(millis) * time.Millisecond
 	}
-}
-
-// retainedFrom returns the oldest timestamp that retention keeps now, in Unix milliseconds.
-func (t *target) retainedFrom() int64 {
-	if t.retention < 0 {
-		return 0
+	if t.retainedFrom = 0; t.retention >= 0 {
+		t.retainedFrom = time.Now().Add(-t.retention).UnixMilli()
 	}
-	return time.Now().Add(-t.retention).UnixMilli()
 }
 
-// warnExpired warns that count records were written with a timestamp before retainedFrom.
+// isExpired reports whether retention may delete a record at once.
+func (t *target) isExpired(record *kgo.Record) bool {
+	millis := record.Timestamp.UnixMilli()
+	return millis >= 0 && millis < t.retainedFrom
+}
+
+// warnExpired warns that count records were written that are older than the retention.
 func (t *target) warnExpired(s *ops.Session, count int64) {
 	retention := show.Time(t.retention)
 	if !t.retentionKnown {
 		retention = "it cannot be read; the default is " + retention
 	}
 	s.Note("warning: %s older than the retention of topic %s (%s) and may be deleted at any moment; "+
-		"raise retention.ms, or write without times",
+		"raise retention.ms, or give --new-times",
 		show.Counted(count, "record is", "records are"), show.Text(t.topic), retention)
 }
 
@@ -149,19 +166,27 @@ func (t *target) batchBytes(topic string) int32 {
 	return defaultMaxMessageBytes
 }
 
+// maxPlainBytes returns the size that a batch with one record may have before it is compressed.
+func (t *target) maxPlainBytes() int {
+	if t.compressor != nil {
+		return maxRecordBytes
+	}
+	return t.maxMessageBytes
+}
+
 // check refuses a record that the topic does not take.
 func (t *target) check(record *kgo.Record) error {
-	const batchHeader = 61
-	length := func(bytes int) int { return kbin.VarintLen(int32(bytes)) + bytes }
-	body := 3 + length(len(record.Key)) + length(len(record.Value)) + kbin.VarintLen(int32(len(record.Headers)))
-	for _, header := range record.Headers {
-		body += length(len(header.Key)) + length(len(header.Value))
+	size, advice := plainBatchBytes(record), ""
+	switch {
+	case size <= t.maxMessageBytes, size <= t.maxPlainBytes() && t.compressor.fits(record):
+		return nil
+	case t.compressor == nil:
+		advice = "; --compression may make it fit"
+	case size <= t.maxPlainBytes():
+		advice = "; compression does not make it fit"
 	}
-	if size := batchHeader + length(body); size > t.maxMessageBytes {
-		return fmt.Errorf("the record has %s bytes, and topic %q takes at most %s (max.message.bytes)",
-			show.Count(int64(size)), t.topic, show.Count(int64(t.maxMessageBytes)))
-	}
-	return nil
+	return fmt.Errorf("the record has %s bytes, and topic %q takes at most %s (max.message.bytes)%s",
+		show.Count(int64(size)), t.topic, show.Count(int64(t.maxMessageBytes)), advice)
 }
 
 // explainRefusal adds the usual remedy to INVALID_RECORD.

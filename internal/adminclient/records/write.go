@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -19,6 +19,14 @@ type Write struct {
 	Topic      string
 	Input      io.Reader // If it is an io.Seeker, all of it is checked before anything is written.
 	InputBytes int64     // The total for the progress line: 0 if it is unknown, or Interactive.
+	// Feed replaces Input, unless it is nil. It must return soon after the session's context ends, or after
+	// StopFeed is called because the write has failed.
+	Feed     func(*Sink) error
+	StopFeed func()
+	// CreateLike names a topic. A missing Topic is then created with its partitions and retention.
+	CreateLike string
+	// Scan reads the topic, to find where it has its keys. Without it, the topic counts as empty.
+	Scan Scan
 
 	JSON         bool     // The input has JSON objects, as AppendLine, kcat and rpk print them.
 	CSV          *CSV     // The input is CSV, unless this is nil.
@@ -31,6 +39,11 @@ type Write struct {
 	ByKey        bool     // Ignore the partitions that the input names.
 	Compression  string   // "none", "gzip", "snappy", "lz4" or "zstd".
 	Encoders     Encoders
+
+	AsIs         bool // Do not look where the topic has its keys.
+	NoDecode     bool // Ignore key_decoded and value_decoded unless there is an encoder for them.
+	NewTimes     bool // Ignore the times that the input has.
+	AllowExpired bool // Write records that are older than the retention.
 }
 
 // Interactive is the InputBytes of an input that a user types. No progress is shown for it.
@@ -48,13 +61,16 @@ func (w *Write) Run(s *ops.Session) error {
 // Result produces the records and returns what was acknowledged, also with an error. The result is nil if the
 // operation fails before it reads the input.
 func (w *Write) Result(s *ops.Session) (*Written, error) {
-	target, err := openTarget(s, w.Topic)
+	target, err := openTarget(s, w.Topic, w.CreateLike)
 	if err != nil {
 		return nil, err
 	}
 	if w.Partition != nil && (*w.Partition < 0 || int(*w.Partition) >= target.partitions) {
 		return nil, ops.Misuse("topic %q has no partition %d, only 0 to %d",
 			w.Topic, *w.Partition, target.partitions-1)
+	}
+	if err := w.configure(s, target); err != nil {
+		return nil, err
 	}
 	producer, err := newProducer(s, target, Codecs[w.Compression])
 	if err != nil {
@@ -66,9 +82,41 @@ func (w *Write) Result(s *ops.Session) (*Written, error) {
 	if w.InputBytes != Interactive {
 		producer.progress = s.Progress("wrote", w.InputBytes, show.Bytes)
 	}
-	err = producer.writeAll(s.Context, w.records(target, s.Note, false))
+	if w.Feed != nil {
+		err = w.feed(s.Context, &Sink{producer, w.newPreparer(target, s.Note)})
+	} else {
+		err = producer.writeAll(s.Context, w.records(target, s.Note, false))
+	}
 	return producer.result(s, target), target.explainRefusal(err)
 }
+
+// feed waits for Feed also after an interrupt, so that it can commit what was written and decide on the error.
+func (w *Write) feed(ctx context.Context, sink *Sink) error {
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(gracePeriod, sink.producer.giveUp) })()
+	ended := make(chan struct{})
+	err := sink.producer.run(context.WithoutCancel(ctx), func() error {
+		defer close(ended)
+		return w.Feed(sink)
+	})
+	w.StopFeed()
+	<-ended
+	return err
+}
+
+// configure gives the target what the options allow it to use.
+func (w *Write) configure(s *ops.Session, to *target) (err error) {
+	if to.schemas = (&schemas{session: s, to: to}); !w.AsIs {
+		to.keys = newTopicKeys(s, to, w.Scan, w.Encoders.Key)
+	}
+	// Exported records may have been compressed, and nothing in them says so.
+	if codec, known := Codecs[w.Compression]; w.isStructured() || known && w.Compression != "none" {
+		to.compressor, err = newFitter(to, codec)
+	}
+	return err
+}
+
+// isStructured reports whether the records of the input can have all fields.
+func (w *Write) isStructured() bool { return w.JSON || w.CSV != nil || w.Feed != nil }
 
 // validate parses all of an input that can be read twice, and rewinds it.
 func (w *Write) validate(ctx context.Context, to *target) error {
@@ -97,86 +145,49 @@ const escapeFactor = 8
 // records returns a function that returns the next checked record, or io.EOF. With borrow, a record is valid
 // only until the next call.
 func (w *Write) records(to *target, note func(string, ...any), borrow bool) func() (*kgo.Record, error) {
-	fixed := w.fixedFields()
-	if w.Whole {
-		return w.wholeFile(fixed, to)
+	parse, preparer := w.parser(to, note, borrow), w.newPreparer(to, note)
+	var pending []*kgo.Record
+	return func() (*kgo.Record, error) {
+		if len(pending) == 0 {
+			record, number, err := parse()
+			if err == nil {
+				pending, err = preparer.prepare(record)
+			}
+			if err != nil {
+				return nil, atLine(number, err)
+			}
+		}
+		record := pending[0]
+		pending = pending[1:]
+		return record, nil
 	}
-	in := newInput(w.Input, escapeFactor*to.maxMessageBytes)
+}
+
+func (w *Write) parser(to *target, note func(string, ...any), borrow bool) parser {
+	if w.Whole {
+		return w.wholeFile(to)
+	}
+	in := newInput(w.Input, escapeFactor*to.maxPlainBytes())
 	in.textOnly, in.splitCR = w.JSON || w.CSV != nil || w.Encoders.Value != nil, w.CSV != nil
-	memory := &blocks{isReused: borrow}
-	json := decoder{blocks: memory}
-	var parse parser
-	switch {
-	case w.CSV != nil:
-		rows := csvRows{in: in, separator: w.CSV.Separator}
-		parse = (&csvInput{CSV: w.CSV, rows: rows, json: json, note: note, encoders: w.Encoders}).next
-	case w.JSON:
-		parse = (&jsonInput{in: in, encoders: w.Encoders, decoder: json}).next
-	default:
-		in.maxBytes = to.maxMessageBytes
-		parse = w.textParser(in, memory, note)
+	if !w.isStructured() {
+		in.maxBytes = to.maxPlainBytes()
 	}
 	if w.Encoders.Value != nil {
 		in.allowDecoded()
 	}
-	return func() (*kgo.Record, error) {
-		record, number, err := parse()
-		if err == nil {
-			err = w.complete(record, &fixed, to)
-		}
-		return record, atLine(number, err)
+	memory := &blocks{isReused: borrow}
+	json, decoded := decoder{blocks: memory}, decodedFields{encoders: w.Encoders, note: note}
+	if !w.NoDecode {
+		decoded.schemas = to.schemas
 	}
-}
-
-// fixedFields returns the key, the partition and the headers that are given for all records.
-func (w *Write) fixedFields() kgo.Record {
-	fixed := kgo.Record{Partition: anyPartition}
-	if w.FixedKey != nil {
-		fixed.Key = []byte(*w.FixedKey)
+	switch {
+	case w.CSV != nil:
+		rows := csvRows{in: in, separator: w.CSV.Separator}
+		return (&csvInput{CSV: w.CSV, rows: rows, json: json, note: note, decoded: decoded}).next
+	case w.JSON:
+		return (&jsonInput{in: in, decoded: decoded, decoder: json}).next
 	}
-	if w.Partition != nil {
-		fixed.Partition = *w.Partition
-	}
-	for _, header := range w.Headers {
-		name, text, _ := strings.Cut(header, "=")
-		fixed.Headers = append(fixed.Headers, kgo.RecordHeader{Key: name, Value: []byte(text)})
-	}
-	return fixed
-}
-
-// complete applies the options to a parsed record, and checks that the topic takes it.
-func (w *Write) complete(record, fixed *kgo.Record, to *target) error {
-	if fixed.Key != nil {
-		record.Key = fixed.Key
-	}
-	if record.Headers == nil {
-		record.Headers = fixed.Headers
-	} else {
-		record.Headers = append(record.Headers, fixed.Headers...)
-	}
-	if w.Tombstones && len(record.Value) == 0 {
-		record.Value = nil
-	}
-	if w.ByKey || w.Partition != nil {
-		record.Partition = fixed.Partition
-	}
-	if match := to.matchOrigin; match != nil {
-		if to.matchOrigin = nil; record.Topic != "" && record.Partition != anyPartition && w.Partition == nil {
-			if err := match(record.Topic); err != nil {
-				return err
-			}
-		}
-	}
-	record.Topic = to.topic
-	if int(record.Partition) >= to.partitions {
-		return fmt.Errorf("it is of partition %d, and topic %q has only 0 to %d: give it as many as the original "+
-			"has with topic set --partitions, or let --by-key choose among these",
-			record.Partition, to.topic, to.partitions-1)
-	}
-	if err := w.Encoders.apply(record); err != nil {
-		return err
-	}
-	return to.check(record)
+	return w.textParser(in, memory, note)
 }
 
 // textParser makes a record of each line. Where lines have keys or are JSON, it skips blank ones.
@@ -211,35 +222,29 @@ func (w *Write) textParser(in *input, memory *blocks, note func(string, ...any))
 	}
 }
 
-// wholeFile returns the input as one record.
-func (w *Write) wholeFile(record kgo.Record, to *target) func() (*kgo.Record, error) {
+// wholeFile returns the input as one record, which has no line number.
+func (w *Write) wholeFile(to *target) parser {
 	done := false
-	return func() (*kgo.Record, error) {
+	return func() (*kgo.Record, int, error) {
 		if done {
-			return nil, io.EOF
+			return nil, 0, io.EOF
 		}
 		done = true
-		file, limit := w.Input, to.maxMessageBytes
+		file, limit := w.Input, to.maxPlainBytes()
 		if w.Encoders.Value != nil { // The input is text, and the topic's limit applies after encoding.
 			text := newInput(file, maxDecodedBytes)
 			text.textOnly = true
 			if err := text.decode(); err != nil {
-				return nil, err
+				return nil, 0, err
 			}
 			file, limit = text.in, text.maxBytes
 		}
-		var err error
-		if record.Value, err = io.ReadAll(io.LimitReader(file, int64(limit)+1)); err != nil {
-			return nil, err
-		}
-		if len(record.Value) > limit {
-			return nil, fmt.Errorf("the input has more than the %s that topic %q takes (max.message.bytes)",
+		value, err := io.ReadAll(io.LimitReader(file, int64(limit)+1))
+		if err == nil && len(value) > limit {
+			err = fmt.Errorf("the input has more than the %s that topic %q takes (max.message.bytes)",
 				show.Bytes(int64(to.maxMessageBytes)), to.topic)
 		}
-		if err := w.Encoders.apply(&record); err != nil {
-			return nil, err
-		}
-		return &record, to.check(&record)
+		return &kgo.Record{Partition: anyPartition, Value: value}, 0, err
 	}
 }
 

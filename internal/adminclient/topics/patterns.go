@@ -76,6 +76,22 @@ func matchTopics(
 	return topics, nil
 }
 
+// Expand replaces the patterns among words by the names of the topics that they match, sorted. It fails for a
+// pattern that matches none, but does not look up plain names.
+func Expand(ctx context.Context, client *kadm.Client, words []string) ([]string, error) {
+	names := slices.DeleteFunc(slices.Clone(words), isPattern)
+	if len(names) < len(words) {
+		patterns := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return !isPattern(word) })
+		found, err := matchTopics(ctx, client, patterns, false)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, namesOf(found)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
 // choose marks the topics that one word means.
 func choose(found kadm.TopicDetails, word string, internal bool, chosen map[string]bool) error {
 	if !isPattern(word) {

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 const (
@@ -63,9 +64,14 @@ func appendRaw(out, data []byte) []byte {
 }
 
 // parse returns size bytes, or as few as possible if size is 0.
-func (d *decimal) parse(value any, size int) ([]byte, error) {
+func (d *decimal) parse(value any, size int, isAvroJSON bool) ([]byte, error) {
 	if members, _ := value.(object); len(members) == 1 && members[0].key == rawKey {
 		return parseRaw(members[0].value)
+	}
+	if text, isString := value.(string); isString {
+		if data, err := d.parseAsBytes(text, size, isAvroJSON); data != nil || err != nil {
+			return data, err
+		}
 	}
 	number, ok := parseScaled(scalarText(value), d.scale, d.precision)
 	if !ok {
@@ -77,6 +83,36 @@ func (d *decimal) parse(value any, size int) ([]byte, error) {
 	}
 	size = max(size, new(big.Int).Not(number).BitLen()/8+1)
 	return number.Add(number, modulus(size)).FillBytes(make([]byte, size)), nil
+}
+
+// parseAsBytes decides whether a string has the bytes of a decimal, as in Avro's JSON encoding, or the digits of
+// an amount, for which it returns nil. With a scale of 2, "09" is 123.45 in the one and 9.00 in the other, so
+// it refuses a string that can be both.
+func (d *decimal) parseAsBytes(text string, size int, isAvroJSON bool) ([]byte, error) {
+	data, err := parseRaw(text)
+	if err != nil || size > 0 && len(data) != size {
+		return nil, nil // The text cannot be the bytes of this type.
+	}
+	amount := d.appendJSON(nil, data)
+	isBinary := strings.ContainsFunc(text, func(r rune) bool {
+		return unicode.IsControl(r) && !unicode.IsSpace(r) || r > '¥' // No typed amount has such a character.
+	})
+	switch {
+	case amount[0] == '{': // The bytes exceed the precision.
+		return nil, nil
+	case isAvroJSON || isBinary:
+		return data, nil
+	case d.isPrinted(text):
+		return nil, nil
+	}
+	return nil, fmt.Errorf("%s is ambiguous: write an amount as a number, or give --avro-json if it is in "+
+		"Avro's JSON encoding, where it means %s", describe(text), amount)
+}
+
+// isPrinted reports whether a text has a point and all decimal places, as libraries print an amount.
+func (d *decimal) isPrinted(text string) bool {
+	parts := numberPattern.FindStringSubmatch(text)
+	return parts != nil && d.scale > 0 && len(parts[3]) == d.scale
 }
 
 func modulus(bytes int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(8*bytes)) }

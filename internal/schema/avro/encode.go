@@ -27,6 +27,8 @@ type encoder struct {
 	out       []byte
 	stepsLeft int64
 	inDefault bool // A default has no tags, and the values of logical types are those of the underlying type.
+
+	isAvroJSON bool // The whole text is in Avro's JSON encoding.
 }
 
 func newEncoder(inputBytes int) *encoder {
@@ -34,6 +36,14 @@ func newEncoder(inputBytes int) *encoder {
 }
 
 func (p *parsed) Encode(text []byte, message string) ([]byte, error) {
+	return p.encode(text, message, false)
+}
+
+// EncodeAvroJSON is like Encode for a text in the JSON encoding of Avro's specification, in which a decimal is
+// a string of bytes.
+func (p *parsed) EncodeAvroJSON(text []byte) ([]byte, error) { return p.encode(text, "", true) }
+
+func (p *parsed) encode(text []byte, message string, isAvroJSON bool) ([]byte, error) {
 	if message != "" {
 		return nil, fmt.Errorf("the message %q cannot be selected: only Protobuf schemas have messages", message)
 	}
@@ -42,6 +52,7 @@ func (p *parsed) Encode(text []byte, message string) ([]byte, error) {
 		return nil, err
 	}
 	e := newEncoder(len(text) + p.textBytes)
+	e.isAvroJSON = isAvroJSON
 	if err := e.value(p.root, value, 0); err != nil {
 		return nil, within(p.root.shortName(), err)
 	}
@@ -156,7 +167,7 @@ func (e *encoder) bytes(n *node, value any) error {
 	if e.inDefault {
 		logical = logicalType{}
 	}
-	data, err := logical.parseBytes(value, n.size)
+	data, err := logical.parseBytes(value, n.size, e.isAvroJSON)
 	e.stepsLeft -= int64(len(data))
 	switch {
 	case err != nil:
@@ -278,7 +289,7 @@ func (e *encoder) union(n *node, value any, depth int) error {
 	members, isObject := value.(object)
 	if len(members) == 1 && !e.inDefault {
 		if i, isTag := n.positions[members[0].key]; isTag {
-			if best = e.branch(n, i, members[0].value, depth); best == nil || errors.Is(best, schema.ErrLimit) {
+			if best = e.taggedBranch(n, i, members[0].value, depth); best == nil || errors.Is(best, schema.ErrLimit) {
 				return best
 			}
 			bestScore = math.MaxInt
@@ -310,6 +321,16 @@ func (e *encoder) union(n *node, value any, depth int) error {
 		return mismatch(n, value)
 	}
 	return best
+}
+
+// taggedBranch is branch for a value with a tag. Decode prints decimals as numbers, so a tagged string has the
+// bytes of Avro's JSON encoding, unless it is plainly an amount.
+func (e *encoder) taggedBranch(n *node, i int, value any, depth int) error {
+	if d := n.branches[i].logical.decimal; d != nil && !d.isPrinted(scalarText(value)) {
+		defer func(before bool) { e.isAvroJSON = before }(e.isAvroJSON)
+		e.isAvroJSON = true
+	}
+	return e.branch(n, i, value, depth)
 }
 
 // branch encodes value by branch i of a union. It leaves the output unchanged if it fails.

@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"github.com/twmb/avro"
+
+	"github.com/chronik-go/chronik/internal/datetime"
 )
 
 // logicalType selects the JSON form of an int, a long, bytes or a fixed. At most one field is set.
@@ -84,22 +87,37 @@ func (f *timeFormat) canFormat(t time.Time) bool {
 }
 
 func (f *timeFormat) parse(text string) (int64, error) {
-	t, err := time.Parse(f.layout, text)
+	t, err := f.parseSpelling(text)
 	if err != nil {
 		example := time.Date(2025, time.March, 31, 14, 30, 0, 0, time.UTC).Format(f.layout)
-		return 0, fmt.Errorf("expected a number or a text such as %q, got %s", example, describe(text))
+		expected := fmt.Sprintf("expected a number or a text such as %q, got %s", example, describe(text))
+		if errors.Is(err, datetime.ErrUnknownSpelling) {
+			return 0, errors.New(expected)
+		}
+		return 0, fmt.Errorf("%s: %w", expected, err)
 	}
-	if f.unit == day {
-		return t.Unix() / secondsPerDay, nil
+	number := t.Unix() / secondsPerDay
+	if f.unit != day {
+		number = t.Unix()*int64(time.Second/f.unit) + int64(t.Nanosecond())/int64(f.unit)
 	}
-	if f.layout == clockLayout {
-		t = t.AddDate(1970, 0, 0)
-	}
-	number := t.Unix()*int64(time.Second/f.unit) + int64(t.Nanosecond())/int64(f.unit)
 	if !f.instant(number).Equal(t) {
 		return 0, fmt.Errorf("%s is out of range or more precise than %s", describe(text), f.unit)
 	}
 	return number, nil
+}
+
+// parseSpelling takes all spellings of package datetime. Only a timestamp may have a zone.
+func (f *timeFormat) parseSpelling(text string) (time.Time, error) {
+	if f.layout == clockLayout {
+		return datetime.Parse("1970-01-01 "+cmp.Or(strings.TrimSpace(text), "?"), nil)
+	}
+	if t, err := time.Parse(f.layout, text); err == nil {
+		return t, nil
+	}
+	if f.layout == time.RFC3339Nano {
+		return datetime.Parse(text, time.Local)
+	}
+	return datetime.Parse(text, nil)
 }
 
 func (l logicalType) appendBytes(out, data []byte) []byte {
@@ -115,11 +133,12 @@ func (l logicalType) appendBytes(out, data []byte) []byte {
 	return appendQuoted(out, data, true)
 }
 
-// parseBytes is the inverse of appendBytes. size is that of a fixed, and 0 for bytes.
-func (l logicalType) parseBytes(value any, size int) ([]byte, error) {
+// parseBytes is the inverse of appendBytes. size is that of a fixed, and 0 for bytes. isAvroJSON says
+// that the value is known to be in Avro's JSON encoding.
+func (l logicalType) parseBytes(value any, size int, isAvroJSON bool) ([]byte, error) {
 	switch {
 	case l.decimal != nil:
-		return l.decimal.parse(value, size)
+		return l.decimal.parse(value, size, isAvroJSON)
 	case l.isUUID:
 		text, _ := value.(string)
 		data, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))

@@ -42,11 +42,9 @@ func (s *Schema) fits(message protoreflect.MessageDescriptor, data []byte) bool 
 // value of the first message without indexes, which @kafkajs/confluent-schema-registry writes.
 func (s *Schema) Decode(payload []byte) (_ []byte, err error) {
 	defer recoverAsError(&err)
-	message, data, err := s.splitPayload(payload)
+	message, data, err := s.messageOf(payload)
 	if err != nil {
-		if message, data = s.firstMessage(), payload; message == nil || !s.fits(message, data) {
-			return nil, err
-		}
+		return nil, err
 	}
 	budget := baseNameBytes + nameBytesPerByte*int64(len(payload))
 	checker := &valueChecker{types: s.types, convertOpaque: wrapBytes, defaultsBudget: budget}
@@ -72,6 +70,15 @@ func (s *Schema) Decode(payload []byte) (_ []byte, err error) {
 	return compact.Bytes(), err
 }
 
+// messageOf is like splitPayload, and also accepts a value of the first message without indexes.
+func (s *Schema) messageOf(payload []byte) (protoreflect.MessageDescriptor, []byte, error) {
+	message, data, err := s.splitPayload(payload)
+	if first := s.firstMessage(); err != nil && first != nil && s.fits(first, payload) {
+		return first, payload, nil
+	}
+	return message, data, err
+}
+
 // Encode converts ProtoJSON to a payload. name is a message of the file, with or without its package, and is
 // empty for the first message.
 func (s *Schema) Encode(text []byte, name string) (_ []byte, err error) {
@@ -80,21 +87,43 @@ func (s *Schema) Encode(text []byte, name string) (_ []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	data, err := s.encodeValue(message, text)
+	if err != nil {
+		return nil, err
+	}
+	return append(s.encodeIndexes(message), data...), nil
+}
+
+// EncodeLike converts ProtoJSON to a value of the message that payload has. It returns the indexes of payload
+// and the value separately.
+func (s *Schema) EncodeLike(payload, text []byte) (indexes, data []byte, err error) {
+	defer recoverAsError(&err)
+	message, old, err := s.messageOf(payload)
+	if err != nil {
+		return nil, nil, err
+	}
+	data, err = s.encodeValue(message, text)
+	return payload[:len(payload)-len(old)], data, err
+}
+
+func (s *Schema) encodeValue(message protoreflect.MessageDescriptor, text []byte) ([]byte, error) {
 	value := dynamicpb.NewMessage(message)
 	options := protojson.UnmarshalOptions{
 		Resolver: anyResolver{s.types}, AllowPartial: true, RecursionLimit: maxValueDepth,
 	}
-	if err := options.Unmarshal(text, value); err != nil {
+	err := options.Unmarshal(text, value)
+	if err != nil {
+		if respelled := s.respellTimes(message, text); respelled != nil {
+			err = options.Unmarshal(respelled, value)
+		}
+	}
+	if err != nil {
 		return nil, fmt.Errorf("the JSON is not a value of %s: %w", message.FullName(), err)
 	}
 	if err := (&valueChecker{types: s.types, convertOpaque: unwrapBytes}).message(value, 0); err != nil {
 		return nil, err
 	}
-	data, err := marshal(value)
-	if err != nil {
-		return nil, err
-	}
-	return append(s.encodeIndexes(message), data...), nil
+	return marshal(value)
 }
 
 // marshal and unmarshal skip the library's check of required fields, which visits every declared field of

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
@@ -41,6 +42,9 @@ type Decoded struct {
 	JSON []byte // on one line
 	// Warning says why the JSON may not be what the producer meant. It is usually empty.
 	Warning string
+	// Unquote takes JSON as encoding/json has parsed it, and gives a json.Number to each integer that the format
+	// prints as a string. It is nil if the format has no such integers.
+	Unquote func(value any) any
 }
 
 // multiMessage is a schema in which indexes select the message of a payload, as in Protobuf.
@@ -48,6 +52,13 @@ type multiMessage interface {
 	MessageName(payload []byte) (string, error)
 	AlternativeName(payload []byte) string
 	HasDisputedIndexes(name string) bool
+	EncodeLike(payload, json []byte) (indexes, data []byte, err error)
+	Unquote(payload []byte, value any) any
+}
+
+// avroSchema is a schema that also takes the JSON encoding of Avro's specification.
+type avroSchema interface {
+	EncodeAvroJSON(json []byte) ([]byte, error)
 }
 
 // New returns a Serde that fetches schemas with client.
@@ -67,7 +78,10 @@ func (s *Serde) Decode(ctx context.Context, subject string, field Field) (Decode
 		var payload []byte
 		if payload, err = frame.Payload(decoded.Type); err == nil {
 			decoded.JSON, err = entry.parsed.Decode(payload)
-			decoded.Warning = warningFor(entry.parsed, payload)
+			if messages, is := entry.parsed.(multiMessage); is {
+				decoded.Warning = warningFor(messages, payload)
+				decoded.Unquote = func(value any) any { return messages.Unquote(payload, value) }
+			}
 		}
 	} else if MayBeNumber(frame) {
 		return Decoded{}, ErrNoHeader
@@ -78,11 +92,37 @@ func (s *Serde) Decode(ctx context.Context, subject string, field Field) (Decode
 	return decoded, nil
 }
 
-func warningFor(parsed schema.Schema, payload []byte) string {
-	messages, is := parsed.(multiMessage)
-	if !is {
-		return ""
+// EncodeLike converts JSON to a key or a value with the schema and the message that field has. The result names
+// its schema as field does, so it needs the same record header, if any.
+func (s *Serde) EncodeLike(ctx context.Context, subject string, field Field, json []byte) ([]byte, error) {
+	frame, err := field.Frame()
+	if err != nil {
+		return nil, err
 	}
+	entry := s.cache.get(ctx, cacheKey{subject, frame.Identifier}, s.fetch)
+	if entry.err != nil {
+		return nil, entry.err
+	}
+	payload, err := frame.Payload(entry.parsed.Type())
+	if err != nil {
+		return nil, err
+	}
+	var indexes, data []byte
+	if messages, is := entry.parsed.(multiMessage); is {
+		indexes, data, err = messages.EncodeLike(payload, json)
+	} else {
+		data, err = entry.parsed.Encode(json, "")
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("it does not fit schema %s: %w", frame.Identifier, err)
+	case frame.InRecordHeader:
+		return append([]byte{}, data...), nil // An empty message is no tombstone.
+	}
+	return slices.Concat(field.Data[:schema.HeaderSize], indexes, data), nil
+}
+
+func warningFor(messages multiMessage, payload []byte) string {
 	other := messages.AlternativeName(payload)
 	if other == "" {
 		return ""
@@ -105,6 +145,8 @@ type Encoder struct {
 	ID      schema.ID
 	Version int
 	Context string // The schema context of ID, as ContextOf spells it.
+	// AvroJSON says that the input for an Avro schema is in the JSON encoding of Avro's specification.
+	AvroJSON bool
 
 	parsed  schema.Schema
 	message string
@@ -142,10 +184,26 @@ func (e *Encoder) Warning() string {
 }
 
 // Encode returns the header and the payload for one JSON value. An error names the field that does not fit.
-func (e *Encoder) Encode(json []byte) ([]byte, error) {
-	payload, err := e.parsed.Encode(textfile.TrimMark(json), e.message)
+func (e *Encoder) Encode(json []byte) (payload []byte, err error) {
+	if avro, is := e.parsed.(avroSchema); is && e.AvroJSON {
+		payload, err = avro.EncodeAvroJSON(textfile.TrimMark(json))
+	} else {
+		payload, err = e.parsed.Encode(textfile.TrimMark(json), e.message)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return append(schema.AppendHeader(make([]byte, 0, schema.HeaderSize+len(payload)), e.ID), payload...), nil
 }
+
+// Complete returns JSON as Decode prints it after Encode, with the defaults of the schema.
+func (e *Encoder) Complete(json []byte) ([]byte, error) {
+	payload, err := e.parsed.Encode(json, e.message)
+	if err != nil {
+		return nil, err
+	}
+	return e.parsed.Decode(payload)
+}
+
+// FieldType describes a top-level field of the JSON that Encode takes.
+func (e *Encoder) FieldType(name string) schema.FieldType { return e.parsed.FieldType(name, e.message) }

@@ -1,4 +1,4 @@
-package ops
+package datetime
 
 import (
 	"cmp"
@@ -6,9 +6,16 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
+
+// ErrUnknownSpelling is returned for a text that resembles no date. The caller says what it expects.
+var ErrUnknownSpelling = errors.New("it is no date such as 2026-12-24 or 2026-12-24 10:30")
+
+// MaxBytes is more than any spelling of a time needs.
+const MaxBytes = 200
 
 // The date and the time of day go to time.Parse, and the zone is resolved here. Package time takes an unknown
 // zone abbreviation for UTC, and picks one reading of an ambiguous local time. The library dateparse does the
@@ -34,8 +41,19 @@ var zoneHours = map[string]time.Duration{
 	"KST": 9, "AEST": 10, "AEDT": 11, "EST": -5, "EDT": -4, "MST": -7, "MDT": -6, "PST": -8, "PDT": -7,
 }
 
-// parseDateTime parses a text in upper case that has a date, and optionally a time of day and a zone.
-func parseDateTime(text string, local *time.Location) (time.Time, error) {
+// Parse parses a date with an optional time of day and zone. A text without a zone is in the location local.
+// If that is nil, the text must have no zone, and the result shows its date and time in UTC.
+func Parse(text string, local *time.Location) (time.Time, error) {
+	if len(text) > MaxBytes {
+		return time.Time{}, ErrUnknownSpelling
+	}
+	allowsZone := local != nil
+	local = cmp.Or(local, time.UTC)
+	// The most common form in files avoids the regular expressions, which cost more than producing a record.
+	if wall, err := time.Parse(time.DateTime, strings.Replace(text, "T", " ", 1)); err == nil {
+		return inZone(wall, "", local)
+	}
+	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
 	parts := dateTime.FindStringSubmatch(basicISO.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6"))
 	if parts == nil {
 		day, err := parseDate(text)
@@ -61,7 +79,11 @@ func parseDateTime(text string, local *time.Location) (time.Time, error) {
 		return time.Time{}, errors.New("there is no such time of day")
 	}
 	wall := clock.AddDate(day.Year(), int(day.Month())-1, day.Day()-1) // The clock is on 1 January of year 0.
-	return inZone(wall, strings.TrimSpace(parts[5]), local)
+	zone := strings.TrimSpace(parts[5])
+	if zone != "" && !allowsZone {
+		return time.Time{}, errors.New("it must have no zone")
+	}
+	return inZone(wall, zone, local)
 }
 
 // parseDate returns the start of a day in UTC.
@@ -89,7 +111,7 @@ func parseDate(text string) (time.Time, error) {
 			return time.Time{}, errors.New("there is no such date")
 		}
 	}
-	return time.Time{}, errNoTime
+	return time.Time{}, ErrUnknownSpelling
 }
 
 // inZone returns the instant at which the clocks of a zone show what wall shows in UTC. An empty zone is the
@@ -128,4 +150,10 @@ func localReadings(wall time.Time, abbreviation string, local *time.Location) []
 		}
 	}
 	return slices.CompactFunc(readings, time.Time.Equal)
+}
+
+// atoi converts the digits that a regular expression has matched. An optional part that is absent is 0.
+func atoi(digits string) int {
+	number, _ := strconv.Atoi(digits) // It fails only for an empty text.
+	return number
 }
