@@ -27,7 +27,7 @@ func TestThePageOfCommandsIsComplete(t *testing.T) {
 	root := parserOf(t).Model.Node
 	fmt.Fprintf(&b, "Flags of every command:\n\n%s", flagsOf(root))
 	fmt.Fprintf(&b, "\nFlags of the commands that ask a cluster, marked with *:\n\n%s", tableOf(whereFlags(t)))
-	fmt.Fprintf(&b, "\nFurther flags of `schema`, `read`, `write` and `profile add`:\n\n%s", tableOf(sharedFlags(t, new(session.RegistryFlags))))
+	fmt.Fprintf(&b, "\nFurther flags of `schema`, `read`, `write`, `copy` and `profile add`:\n\n%s", tableOf(sharedFlags(t, new(session.RegistryFlags))))
 	for _, leaf := range root.Leaves(true) {
 		var inherited []*kong.Flag
 		for group := leaf.Parent; group != nil && group.Parent != nil; group = group.Parent {

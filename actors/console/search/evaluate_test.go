@@ -93,3 +93,16 @@ func TestALeaderWithoutTheRegistrySaysWhyItCannotEvaluate(t *testing.T) {
 		t.Errorf("got %t, %d, %+v", matches, count, s.unevaluated)
 	}
 }
+
+func TestExpressionsGetTheNumbersThatASchemaQuotes(t *testing.T) {
+	s := step{decoder: func(serde.Field) (serde.Decoded, error) {
+		return serde.Decoded{JSON: []byte(`"7"`), Unquote: func(any) any { return 7 }}, nil
+	}}
+	program, err := CompileExpressions(&Query{Where: `type == "number"`}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if matches, _, err := program.Evaluate(new(kgo.Record), s.decodeIf(false, serde.Field{}), s.decodeIf(true, serde.Field{})); !matches {
+		t.Errorf("got no match, and %v", err)
+	}
+}

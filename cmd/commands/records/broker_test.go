@@ -162,3 +162,44 @@ func TestAMemberComesBack(t *testing.T) {
 		read()
 	})
 }
+
+func TestFollowingATopicThatIsCreatedAgainSaysSo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, b := bounded(t), chroniktest.Start(t, chroniktest.Topics(1, "orders"))
+		admin := kadm.NewClient(b.Client(t))
+		if err := b.Client(t).ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		go func() {
+			time.Sleep(time.Minute) // The read is waiting for records then, in virtual time.
+			_, err := admin.DeleteTopic(ctx, "orders")
+			if _, createErr := admin.CreateTopic(ctx, 1, 1, nil, "orders"); err != nil || createErr != nil {
+				t.Error(err, createErr)
+			}
+		}()
+		world := session.World{Connect: func(more ...kgo.Opt) (*kgo.Client, error) { return b.Client(t, more...), nil }}
+		if _, notes := readWith(t, world, nil, "--follow"); !strings.Contains(notes, "created again") || strings.Contains(notes, "UNKNOWN") {
+			t.Errorf("got %q", notes)
+		}
+	})
+}
+
+func TestFollowingAPatternFindsNewTopics(t *testing.T) {
+	for _, group := range []string{"", "readers"} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, b := bounded(t), chroniktest.Start(t, chroniktest.Topics(1, "orders", "orders-eu"))
+			go func() {
+				time.Sleep(time.Minute)
+				client := b.Client(t)
+				_, err := kadm.NewClient(client).CreateTopic(ctx, 1, 1, nil, "orders-us")
+				if produced := client.ProduceSync(ctx, &kgo.Record{Topic: "orders-us"}); err != nil || produced.FirstErr() != nil {
+					t.Error(err, produced)
+				}
+			}()
+			world := session.World{Connect: func(more ...kgo.Opt) (*kgo.Client, error) { return b.Client(t, more...), nil }}
+			if got, notes := readWith(t, world, nil, "orders-*", "-f", "-n1", "--format=%t", "--group="+group); got != "orders-us" || notes != "" {
+				t.Errorf("group %q: got %q and %q", group, got, notes)
+			}
+		})
+	}
+}

@@ -14,8 +14,8 @@ type Copy struct {
 	session.Flags
 	session.RegistryFlags
 
-	Source string `arg:"" name:"source" help:"Topic to read, or a pattern such as 'orders-*'."`
-	Target string `arg:"" name:"target" help:"Topic to write to."`
+	Source string `arg:"" name:"source" placeholder:"TOPIC" help:"Topic to read, or a pattern such as 'orders-*'."`
+	Target string `arg:"" name:"target" placeholder:"TOPIC" help:"Topic to write to."`
 
 	Selection
 	Placement

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"syscall"
@@ -74,9 +75,20 @@ evaluate a record, the exit status is 1; ? tolerates that, as in '(.a.b > 2)?'.`
 
 // Run reads.
 func (r *Read) Run(s *session.Session) error {
-	if r.Group != "" {
-		defer endWithOutput(s)()
+	if r.Group == "" {
+		return r.run(s)
 	}
+	defer endWithOutput(s)()
+	err := r.run(s)
+	failed, isOfFile := errors.AsType[*fs.PathError](err)
+	isCutShort := s.Interrupted(err) || err == nil && r.Follow
+	if isOfFile && failed.Err == syscall.EPIPE || isCutShort && context.Cause(s.Context) == errClosedOutput {
+		return errClosedOutput
+	}
+	return err
+}
+
+func (r *Read) run(s *session.Session) error {
 	plan, err := r.plan(s)
 	if err != nil {
 		return err
@@ -133,9 +145,6 @@ func (r *Read) perform(s *session.Session, p readPlan) (err error) {
 	}
 	if r.Follow && s.Interrupted(err) {
 		err = nil // Ctrl-C is the way to end it
-	}
-	if errors.Is(context.Cause(s.Context), errClosedOutput) || errors.Is(err, syscall.EPIPE) {
-		err = errClosedOutput
 	}
 	return errors.Join(err, p.out.decoder.finish(), p.out.evaluator.finish(), p.source.lost)
 }

@@ -89,11 +89,12 @@ func offsetText(offset *int64) string {
 
 func (k *Seek) prepare(s *ops.Session) (*cluster, *Group, []Move, error) {
 	to := target{kind: likeGroup, group: k.Like}
+	var saved kadm.OffsetResponses
 	selections, err := parseSelections(k.Topic)
 	switch {
 	case err != nil:
 	case k.File != nil:
-		to.saved, err = parseOffsets(k.File, k.Group)
+		saved, err = parseOffsets(k.File, k.Group)
 	case k.Like == "":
 		to, err = parseTarget(k.To, time.Now())
 	}
@@ -108,7 +109,7 @@ func (k *Seek) prepare(s *ops.Session) (*cluster, *Group, []Move, error) {
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	moves, err := c.plan(g, to, selections)
+	moves, err := c.plan(g, to, saved, selections)
 	c.noteBlockedMoves(moves)
 	return c, g, moves, err
 }

@@ -15,10 +15,11 @@ import (
 
 // plan returns the new offsets, sorted by topic and partition. Without selections it covers all partitions of
 // the group's topics, even those without a committed offset, so that nothing depends on the clients'
-// auto.offset.reset.
-func (c *cluster) plan(g *Group, to target, selections []selection) ([]Move, error) {
+// auto.offset.reset. Unless saved is nil, it has the offsets of a file, which replace those of another group.
+func (c *cluster) plan(g *Group, to target, saved kadm.OffsetResponses, selections []selection,
+) ([]Move, error) {
 	topics := g.topics()
-	like := to.saved
+	like := saved
 	if to.kind == likeGroup && like == nil {
 		var err error
 		if like, err = c.positionsLike(to.group); err != nil {
@@ -37,7 +38,7 @@ func (c *cluster) plan(g *Group, to target, selections []selection) ([]Move, err
 	}
 	partitions, err := c.partitions(g, selections)
 	if err == nil {
-		err = c.checkSaved(to.saved, partitions)
+		err = c.checkSaved(saved, partitions)
 	}
 	if err != nil {
 		return nil, err

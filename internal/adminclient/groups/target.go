@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 )
 
@@ -16,7 +14,6 @@ type target struct {
 	number int64     // an offset, or how far to move
 	moment time.Time // of the first record to read
 	group  string
-	saved  kadm.OffsetResponses // With likeGroup, these are from a file, unless they are nil.
 }
 
 type targetKind uint8

@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	wideDecimal = `{"type":"bytes","logicalType":"decimal","precision":18,"scale":2}`
 	price       = `["null",{"type":"bytes","logicalType":"decimal","precision":4,"scale":2}]`
 	optionalMap = `["null",{"type":"map","values":"int"}]`
 	fixedOfSize = `{"type":"fixed","name":"F","size":`
@@ -90,6 +91,14 @@ func TestEncodeAcceptsOtherSpellings(t *testing.T) {
 		{optionalMap, `{"map":1}`, "\x02\x02\x06map\x02\x00"},
 		{`"int"`, `1.0e2`, long(100)},
 		{price, `"0.5"`, "\x02\x02\x32"},
+		{price, `{"bytes":"5"}`, "\x02\x025"},
+		{price, `{"bytes":"1.00"}`, "\x02\x02d"},
+		{price, `"\u0004\u00d2"`, "\x02\x04\x04\xd2"},
+		{wideDecimal, `"12.50"`, "\x04\x04\xe2"},
+		{logical("long", "timestamp-millis"), `"1970-01-01 01:00:01+01"`, long(1000)},
+		{logical("long", "local-timestamp-millis"), `"1970-01-01 00:01"`, long(60_000)},
+		{logical("int", "date"), `"3.1.1970"`, long(2)},
+		{logical("int", "time-millis"), `"12:01 am"`, long(60_000)},
 		{logical("long", "timestamp-millis"), `"1970-01-01T01:00:01+01:00"`, long(1000)},
 		{record("R", "a "+price+`,"default":"1"`, `b "int"`), `{"b":1}`, "\x02\x021\x02"},
 	} {
@@ -115,6 +124,10 @@ func TestEncodeNamesTheFieldAndTheCause(t *testing.T) {
 		{`"bytes"`, `"€"`, "'€'"},
 		{fixedOfSize + "2}", `"a"`, "expected 2 bytes"},
 		{price, `1.234`, "2 after it"},
+		{wideDecimal, `"09"`, "where it means 123.45"},
+		{logical("int", "date"), `"2026-12-24 10:30"`, "more precise"},
+		{logical("int", "date"), `"01/02/2026"`, "ambiguous"},
+		{logical("long", "local-timestamp-millis"), `"2026-12-24T10:30:00Z"`, "no zone"},
 		{price, `1e999999`, "2 digits before"},
 		{logical("int", "time-millis"), `"00:00:00.0001"`, "more precise than 1ms"},
 		{logical("long", "timestamp-nanos"), `"9999-01-01T00:00:00Z"`, "out of range"},
@@ -195,4 +208,10 @@ func FuzzCodec(f *testing.F) {
 			t.Errorf("%x became %x, %v", payload, again, err)
 		}
 	})
+}
+
+func TestADecimalInAvroJSONIsBytes(t *testing.T) {
+	if got, err := mustParse(t, wideDecimal).(*parsed).EncodeAvroJSON([]byte(`"09"`)); err != nil || string(got) != "\x0409" {
+		t.Errorf("got %q, %v", got, err)
+	}
 }

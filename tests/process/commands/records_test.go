@@ -14,13 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// newTopic creates a topic and returns a client that writes to it.
+// newTopic creates a topic that keeps records of any time, and returns a client that writes to it.
 func newTopic(t *testing.T, name string, partitions int32, more ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client := clientOf(t, append([]kgo.Opt{
 		kgo.DefaultProduceTopic(name), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(1 << 20),
 	}, more...)...)
-	if _, err := kadm.NewClient(client).CreateTopic(bounded(t), partitions, 1, nil, name); err != nil {
+	if _, err := kadm.NewClient(client).CreateTopic(bounded(t), partitions, 1, map[string]*string{"retention.ms": new("-1")}, name); err != nil {
 		t.Fatal(err)
 	}
 	return client
@@ -341,13 +341,17 @@ func TestAFileWithABrokenLineIsNotWritten(t *testing.T) {
 	}
 }
 
-func TestWriteWarnsOfRecordsOlderThanTheRetention(t *testing.T) {
+func TestWriteRefusesRecordsOlderThanTheRetention(t *testing.T) {
 	t.Parallel()
 	input := fmt.Sprintf(`[{"key":1,"value":1,"time":"2001-01-01"},{"key":2,"value":2,"time":%d}]`, time.Now().Unix())
 	for i, setting := range []string{"retention.ms=1d", "retention.ms=-1", "cleanup.policy=compact"} {
 		topic := fmt.Sprint("write-old-", i)
 		chronik(t, "topic", "create", topic, setting).succeeds(t)
 		got := chronik(t, "write", "--json", topic).reads(input).run(t)
+		if isRefused := i == 0; (got.status == 1) != isRefused || strings.Contains(got.errors, "--allow-expired") != isRefused {
+			t.Errorf("%s: got %+v", setting, got)
+		}
+		got = chronik(t, "write", "--json", topic, "--allow-expired").reads(input).run(t)
 		if got.status != 0 || strings.Contains(got.errors, "1 record is older than the retention") != (i == 0) {
 			t.Errorf("%s: got %+v", setting, got)
 		}

@@ -112,9 +112,13 @@ func TestSchemaRecordsInEveryOutputFormat(t *testing.T) {
 		" --csv":  `,"""ann""","` + strings.ReplaceAll(anOrder, `"`, `""`) + "\"\n",
 	} {
 		run("read T"+format).with("CHRONIK_REGISTRY_URL=").prints(t, run("read T --no-decode"+format).succeeds(t))
-		edited := strings.Replace(run("read T"+format).prints(t, want), `":300`, `":7`, 1)
-		run("write COPY"+format).reads(edited).prints(t, "")
+		exported := run("read T"+format).prints(t, want)
+		edited := strings.Replace(exported, `":300`, `":7`, 1)
+		run("write COPY"+format).reads(exported).prints(t, "")
 		run("read COPY"+exact).prints(t, original)
+		run("write COPY --no-decode"+format).reads(edited).prints(t, "")
+		run("read COPY"+exact).prints(t, original)
+		run("write COPY"+format).with("CHRONIK_REGISTRY_URL=").reads(edited).fails(t, 1, "--no-decode")
 		run("write COPY"+format+subjects).reads(edited).prints(t, "")
 		run("read COPY").prints(t, strings.Replace(anOrder, "300", "7", 1)+"\n")
 	}
