@@ -16,7 +16,7 @@ import (
 
 const (
 	pipeInterval = 250 * time.Millisecond // An idle member notices a closed pipe within this time.
-	writeGrace   = time.Second            // After an interrupt, a blocked write is given up after this time.
+	writeGrace   = time.Second            // After an interrupt, the output has this time to take the rest.
 )
 
 var errClosedOutput = errors.New("the output was closed; the group gets the records again that were not written")
@@ -65,16 +65,14 @@ func hasNoReader(file *os.File) (isClosed bool) {
 	}) == nil && isClosed
 }
 
-// interruptibleWriter gives up a write that is still blocked writeGrace after its context has ended, as one to
-// a pipe that nobody reads. After that error, neither the writer nor the bytes may be used again.
+// interruptibleWriter gives up a write when its context ends, since one to a pipe that nobody reads would block
+// for ever. After that error, neither the writer nor the bytes may be used again.
 type interruptibleWriter struct {
 	ctx context.Context
 	out io.Writer
 }
 
 func (w interruptibleWriter) Write(data []byte) (int, error) {
-	ctx, cancel := withGracePeriod(w.ctx, writeGrace)
-	defer cancel()
 	written, failed := 0, make(chan error, 1)
 	go func() {
 		var err error
@@ -84,7 +82,7 @@ func (w interruptibleWriter) Write(data []byte) (int, error) {
 	select {
 	case err := <-failed:
 		return written, err
-	case <-ctx.Done():
-		return 0, ctx.Err()
+	case <-w.ctx.Done():
+		return 0, w.ctx.Err()
 	}
 }

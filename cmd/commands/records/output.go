@@ -50,9 +50,10 @@ func (r *Read) printer(s *session.Session) (*output, error) {
 		return nil, err
 	}
 	decoder, err := r.newDecoder(s)
+	writing, _ := withGracePeriod(s.Context, writeGrace) // It ends with the session.
 	out := &output{
 		keep: keep, shape: shape, most: r.Count, terminal: s.Terminal(), flushed: time.Now(),
-		out:     bufio.NewWriterSize(interruptibleWriter{s.Context, s.Printer}, 64<<10),
+		out:     bufio.NewWriterSize(interruptibleWriter{writing, s.Printer}, 64<<10),
 		decoder: decoder, evaluator: evaluator,
 	}
 	out.selectDecoded(r)

@@ -37,7 +37,7 @@ const (
 )
 
 // partitioner returns the partition of a key among count partitions.
-type partitioner func(key []byte, count int) int
+type partitioner = kgo.PartitionerHasher
 
 // partitioners are the defaults of the common clients, with that of write first.
 var partitioners = []partitioner{
