@@ -134,7 +134,7 @@ func unchanged(t *testing.T, source, value string) (string, error) {
 
 func TestRewritingKeepsTheMeaning(t *testing.T) {
 	for _, source := range []string{
-		`(1, 2) + (10, 20)`, `.id + 1, .id * 2, .id % 7, -.price, 7 / 2`, `"a,b" / ","`, `"ab" * 2`, `.tags - ["x"]`, `. * {customer: {a: 1}}`,
+		`(1, 2) + (10, 20)`, `.id + 1, .id * 2, .id % 7, -.price, 7 / 2`, `"a,b" / ","`, `"ab" * 2`, `"0" * 3`, `.tags - ["x"]`, `. * {customer: {a: 1}}`,
 		`.items[].sku`, `.id[]?`, `.items[][]?`, `.items[.customer.tier - 1].n`, `.items[]["sku"][1:]`, `.tags[-1], .tags[:1]`, `.id.a?`,
 		`"\(1, 2)-\(.tags)-\("a\(3, 4)")"`, `@base64 "a\(.id)b"`, `@uri "a b"`, `{@uri "a\("b c")": 1}`, `.tags | @csv, @json`, `{"a\(1)": 2, (.tags[]): 1, price}`,
 		`."i\("d")"`, `.. | numbers`, `paths`, `paths(numbers)`, `path(.items[].n)`, `path(.. | select(. == 3))`, `path(getpath(["a", 0]))`,

@@ -47,6 +47,7 @@ var composed = []string{
 	`fromjson: _parsing | fromjson | _linear`,
 	`IN(f): . as $a | any(f as $b | _comparing($a; $b) | _mixed($a; $b) == _mixed($b; $a); .)`,
 	`IN(f; g): any(g as $b | f as $a | _comparing($a; $b) | _mixed($a; $b) == _mixed($b; $a); .)`,
+	`_repetition(f; g): g as $b | f as $a | _multiplying($a; $b) | $a * $b`,
 	`sort_by(f): _shallow | _sort_by(map([f]) | _ordering)`,
 	`group_by(f): _shallow | _group_by(map([f]) | _ordering)`,
 	`unique_by(f): _shallow | _unique_by(map([f]) | _ordering)`,

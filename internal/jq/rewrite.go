@@ -91,7 +91,11 @@ func expandOperator(query *gojq.Query) error {
 	case query.Meta != nil || len(query.Imports) > 0:
 		return errors.New("modules are not available")
 	case operatorCosts[operator] != "":
-		term := call(operatorName(operator), query.Left, query.Right).Term
+		name := operatorName(operator)
+		if operator == gojq.OpMul && query.Left.Term != nil && query.Left.Term.Type == gojq.TermTypeString {
+			name = "_repetition" // "0" * 3 pads a text, and is no product.
+		}
+		term := call(name, query.Left, query.Right).Term
 		*query = gojq.Query{FuncDefs: query.FuncDefs, Term: term}
 	case operator == gojq.OpAssign:
 		return errors.New("assignments are not available; == compares")

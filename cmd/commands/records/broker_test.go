@@ -172,10 +172,10 @@ func TestFollowingATopicThatIsCreatedAgainSaysSo(t *testing.T) {
 		}
 		go func() {
 			time.Sleep(time.Minute) // The read is waiting for records then, in virtual time.
-			_, err := admin.DeleteTopic(ctx, "orders")
-			if _, createErr := admin.CreateTopic(ctx, 1, 1, nil, "orders"); err != nil || createErr != nil {
-				t.Error(err, createErr)
+			if _, err := admin.DeleteTopic(ctx, "orders"); err != nil {
+				t.Error(err)
 			}
+			_, _ = admin.CreateTopic(ctx, 1, 1, nil, "orders") // A client of the test may have created it already.
 		}()
 		world := session.World{Connect: func(more ...kgo.Opt) (*kgo.Client, error) { return b.Client(t, more...), nil }}
 		if _, notes := readWith(t, world, nil, "--follow"); !strings.Contains(notes, "created again") || strings.Contains(notes, "UNKNOWN") {

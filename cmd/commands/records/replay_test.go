@@ -289,6 +289,15 @@ func TestAReplayFollowsTheKeysOfItsTarget(t *testing.T) {
 	sh.refuses("no topic matches", "", "read nothing*")
 }
 
+func TestAReplayIsRefusedWhereItsKeyMayBeAnywhere(t *testing.T) {
+	sh := newShell(t)
+	sh.create("custom", 200)
+	sh.run("k:v", "write dead -K :")
+	sh.run(strings.Repeat("key:v\n", 1000), "write custom -K : -p 0")
+	sh.refuses("--by-key", "", "copy dead custom")
+	sh.run("", "copy dead custom --by-key")
+}
+
 func TestACorrectionIsStored(t *testing.T) {
 	sh := newShell(t)
 	for i, text := range orderSchemas {
