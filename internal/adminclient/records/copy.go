@@ -72,11 +72,11 @@ func countPartitions(ctx context.Context, admin *kadm.Client, topic string) (int
 }
 
 // becomeLike gives a new topic the configs of origin, the topic that its records were read from, and with
-// withPartitions its number of partitions. It does nothing if the user sees no such topic in this cluster.
+// withPartitions its number of partitions. It only warns if the user sees no such topic in this cluster.
 func (t *target) becomeLike(s *ops.Session, origin string, withPartitions bool) error {
 	admin := kadm.NewClient(t.client)
 	count, err := countPartitions(s.Context, admin, origin)
-	if err != nil || count == 0 {
+	if err != nil {
 		return err
 	}
 	if err := t.inheritConfigs(s, origin); err != nil || !withPartitions || count <= t.partitions {

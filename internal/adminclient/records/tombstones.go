@@ -78,6 +78,10 @@ func (p *placer) appendTombstones(result []*kgo.Record, t tombstone) ([]*kgo.Rec
 		p.noteOnce("warning: a key is also in partition %d, where it is not deleted", partition)
 	}
 	written, isWritten := p.written[p.to.keys.hash(t.Key)]
+	if len(places) == 0 && !isWritten && !t.isCopy && p.to.keys.scan != nil {
+		p.noteOnce("Note: topic %s has no value for some of the keys, so their tombstones delete nothing.",
+			show.Text(p.to.topic))
+	}
 	if t.isCopy || len(places) == 0 && (t.isPinned || !isWritten) || len(p.written) == maxWrittenKeys {
 		places = addPlace(places, own)
 	}

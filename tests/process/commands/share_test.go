@@ -58,6 +58,9 @@ func TestShareGroupsAreShownMovedAndDeleted(t *testing.T) {
 			t.Errorf("got %+v, want position 3 with 7 records before it", one)
 		}
 	}
+	chronik(t, "group", "delete-offsets", "workers", "--topic", "shared:0", "--yes").fails(t, 2, "only together")
+	chronik(t, "group", "delete-offsets", "workers", "--topic", "shared", "--yes").succeeds(t)
+	chronik(t, "group", "delete-offsets", "workers", "--topic", "shared", "--yes").fails(t, 1, "no such offsets")
 	chronik(t, "group", "delete", "workers", "--yes").succeeds(t)
 	if left := chronik(t, "group", "list").succeeds(t); strings.Contains(left, "workers") {
 		t.Errorf("got\n%s", left)
