@@ -103,8 +103,8 @@ func asNumber(value any) any {
 	return number
 }
 
-// asTime returns a value that sorts like the time in text, if both texts are times that begin with YYYY-MM-DD.
-// One without a zone is in the zone of the other.
+// asTime returns a value that sorts like the time in text, if both texts are times that begin with
+// YYYY-MM-DD. One without a zone is in the zone of the other.
 func asTime(text, other string) any {
 	if max(len(text), len(other)) > datetime.MaxBytes || !dateStart.MatchString(text) ||
 		!dateStart.MatchString(other) {

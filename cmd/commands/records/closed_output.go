@@ -19,7 +19,7 @@ const (
 	writeGrace   = time.Second            // After an interrupt, the output has this time to take the rest.
 )
 
-var errClosedOutput = errors.New("the output was closed; the group gets the records again that were not written")
+var errClosedOutput = errors.New("the output was closed; records that were not written are not committed")
 
 // endWithOutput ends the session's context when its pipe or its terminal is closed, until stop is called. The
 // signals for that would otherwise kill the process, and a dead member keeps its partitions for its whole
@@ -65,8 +65,8 @@ func hasNoReader(file *os.File) (isClosed bool) {
 	}) == nil && isClosed
 }
 
-// interruptibleWriter gives up a write when its context ends, since one to a pipe that nobody reads would block
-// for ever. After that error, neither the writer nor the bytes may be used again.
+// interruptibleWriter gives up a write when its context ends, since one to a pipe that nobody reads would
+// block for ever. After that error, neither the writer nor the bytes may be used again.
 type interruptibleWriter struct {
 	ctx context.Context
 	out io.Writer

@@ -129,7 +129,8 @@ func (m *member) leave(client *kgo.Client) {
 	request.Group, request.MemberID = m.group, id
 	request.Members = []kmsg.LeaveGroupRequestMember{{MemberID: id}}
 	if _, err := request.RequestWith(ctx, m.source.client); err != nil {
-		m.session.Note("warning: group %s keeps this reader until its session times out: %v", show.Text(m.group), err)
+		m.session.Note("warning: group %s keeps this reader until its session times out: %v",
+			show.Text(m.group), err)
 	}
 }
 

@@ -56,7 +56,8 @@ func (d *DeleteOffsets) Plan(s *ops.Session) (*ops.Plan, error) {
 	return plan, nil
 }
 
-// keepSelected leaves a group only the committed positions that are selected. It refuses those that are in use.
+// keepSelected leaves a group only the committed positions that are selected. It refuses those that are in
+// use.
 func (g *Group) keepSelected(selections []selection) error {
 	if g.offsetsErr != nil {
 		return g.offsetsErr

@@ -71,8 +71,8 @@ func parseShownGroups(text []byte) (saved []savedOffset, err error) {
 	return saved, nil
 }
 
-// parseOffsetLines parses lines of [GROUP,]TOPIC,PARTITION,OFFSET, which kafka-consumer-groups.sh exports. They
-// may also have semicolons, or spaces as for rpk, and the first may be a header.
+// parseOffsetLines parses lines of [GROUP,]TOPIC,PARTITION,OFFSET, which kafka-consumer-groups.sh exports.
+// They may also have semicolons, or spaces as for rpk, and the first may be a header.
 func parseOffsetLines(text []byte) (saved []savedOffset, err error) {
 	isSeparator := func(r rune) bool { return r == ',' || r == ';' || r == '"' || unicode.IsSpace(r) }
 	for i, line := range strings.Split(string(text), "\n") {

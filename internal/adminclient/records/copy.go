@@ -116,8 +116,8 @@ func (t *target) inheritConfigs(s *ops.Session, origin string) error {
 }
 
 // addPartitionsOf gives a new topic the count partitions of origin. The records cannot tell that number: the
-// last partitions may be empty, and a pipe cannot be read ahead. A refusal is only noted, since the records are
-// then placed by their keys.
+// last partitions may be empty, and a pipe cannot be read ahead. A refusal is only noted, since the records
+// are then placed by their keys.
 func (t *target) addPartitionsOf(s *ops.Session, origin string, count int) error {
 	admin := kadm.NewClient(t.client)
 	responses, err := admin.UpdatePartitions(s.Context, count, t.topic)

@@ -32,8 +32,8 @@ type decodedFields struct {
 	isNoted  bool
 }
 
-// prefer replaces the stored key and value of a line by their decoded forms, where these are given and will be
-// encoded with a subject.
+// prefer replaces the stored key and value of a line by their decoded forms, where these are given and will
+// be encoded with a subject.
 func (d *decodedFields) prefer(l *line, decoded decodedJSON) error {
 	if len(decoded.key) > 0 && d.encoders.Key != nil {
 		l.Key, l.KeyBase64 = text{given: true, bytes: decoded.key}, encoded{}
@@ -96,12 +96,13 @@ func (d *decodedFields) corrected(name string, stored serde.Field, json []byte) 
 	}
 	if !d.isNoted {
 		d.isNoted = true
-		d.note("Note: where key_decoded or value_decoded was changed, it is written with the record's own schema.")
+		d.note("Note: where key_decoded or value_decoded was changed, it is written with its own schema.")
 	}
 	return edited.Data, nil
 }
 
-// schemas converts keys and values with the schemas that they name. It looks for the registry at its first use.
+// schemas converts keys and values with the schemas that they name. It looks for the registry at its first
+// use.
 type schemas struct {
 	session *ops.Session
 	to      *target

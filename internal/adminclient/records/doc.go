@@ -7,7 +7,8 @@
 //	prepare.go     applies the options, and refuses what the topic would change or drop
 //	placement.go   keeps the records of a key in one partition
 //	tombstones.go  sends a tombstone to each place that has its key
-//	producer.go    sends the records and counts the acknowledgements, and large.go compresses those that need it
+//	producer.go    sends the records and counts the acknowledgements
+//	large.go       compresses those that do not fit otherwise
 //
 // The command line and the console import the package.
 //

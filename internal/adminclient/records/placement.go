@@ -15,11 +15,12 @@ const (
 	likeItsKey   = -2 // The record goes where the topic has its key, or would put it.
 )
 
-// maxWrittenKeys bounds placer.written. Beyond it, records of a second topic need --by-key.
+// maxWrittenKeys bounds placement.written. Beyond it, records of a second topic need --by-key.
 const maxWrittenKeys = 1 << 20
 
-// placer chooses partitions so that the records of a key stay together. The number of a partition means little
-// outside its topic, so a record that names the topic which it was read from goes by the first rule that fits:
+// placement chooses partitions so that the records of a key stay together. The number of a partition means
+// little outside its topic, so a record that names the topic which it was read from goes by the first rule
+// that fits:
 //
 //	if                                                        it goes to
 //	this write has its key from another topic                 the partition of that record
@@ -30,7 +31,7 @@ const maxWrittenKeys = 1 << 20
 //	a partitioner fits, or the target surely lacks the key    the partition that this, or murmur2, chooses
 //
 // Otherwise it is refused. A record that names only a partition goes there.
-type placer struct {
+type placement struct {
 	to        *target
 	note      func(format string, values ...any)
 	byKey     bool // The user has chosen --by-key, which is never refused.
@@ -48,7 +49,7 @@ type writtenKey struct {
 	origin    uint32 // It is a hash of the name of the topic.
 }
 
-func (p *placer) noteOnce(format string, values ...any) {
+func (p *placement) noteOnce(format string, values ...any) {
 	if !slices.Contains(p.noted, format) {
 		p.noted = append(p.noted, format)
 		p.note(format, values...)
@@ -57,7 +58,7 @@ func (p *placer) noteOnce(format string, values ...any) {
 
 // place sets the partition of a record and appends it to result, with the further tombstones that it needs.
 // The argument origin is empty unless the record is a copy, and typedKey is its key before the encoding.
-func (p *placer) place(result []*kgo.Record, record *kgo.Record, origin string, typedKey []byte,
+func (p *placement) place(result []*kgo.Record, record *kgo.Record, origin string, typedKey []byte,
 ) (_ []*kgo.Record, err error) {
 	keys, named := p.to.keys, record.Partition
 	findsDeleted := keys != nil && p.mayDelete && p.to.mayCompact
@@ -80,7 +81,7 @@ func (p *placer) place(result []*kgo.Record, record *kgo.Record, origin string, 
 }
 
 // choose gives a record that has a key its final partition, and notes it for later records of that key.
-func (p *placer) choose(record *kgo.Record, origin string) (err error) {
+func (p *placement) choose(record *kgo.Record, origin string) (err error) {
 	keys, named, count := p.to.keys, record.Partition, 0
 	if origin != "" {
 		p.isMixed, p.lastOrigin = p.isMixed || p.lastOrigin != "" && p.lastOrigin != origin, origin
@@ -123,7 +124,7 @@ func (p *placer) choose(record *kgo.Record, origin string) (err error) {
 
 // homeOf returns the partition for the key of a record whose topic has count partitions, or 0 if that is
 // unknown.
-func (p *placer) homeOf(record *kgo.Record, hash uint64, count int) (int32, error) {
+func (p *placement) homeOf(record *kgo.Record, hash uint64, count int) (int32, error) {
 	keeps := record.Partition >= 0 && (count == 0 || count == p.to.partitions)
 	if p.to.partitions == 1 && (!keeps || record.Partition == 0) {
 		return 0, nil
@@ -155,7 +156,7 @@ func (p *placer) homeOf(record *kgo.Record, hash uint64, count int) (int32, erro
 }
 
 // checkForeign warns if records of an unknown topic seem to be placed for another number of partitions.
-func (p *placer) checkForeign(record *kgo.Record) {
+func (p *placement) checkForeign(record *kgo.Record) {
 	if p.foreign == nil {
 		p.foreign = slices.Clone(partitioners)
 	}

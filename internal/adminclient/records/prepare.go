@@ -14,16 +14,16 @@ import (
 // preparer applies the options of a Write to the records of one pass over the input.
 type preparer struct {
 	*Write
-	to      *target
-	headers []kgo.RecordHeader // They are added to all records.
-	key     []byte             // It is nil unless all records have this key.
-	placer  placer
-	result  []*kgo.Record // The array is reused.
+	to        *target
+	headers   []kgo.RecordHeader // They are added to all records.
+	key       []byte             // It is nil unless all records have this key.
+	placement placement
+	result    []*kgo.Record // The array is reused.
 }
 
 func (w *Write) newPreparer(to *target, note func(string, ...any)) *preparer {
 	p := &preparer{Write: w, to: to}
-	p.placer = placer{to: to, note: note, byKey: w.ByKey, mayDelete: w.isStructured() || w.Tombstones}
+	p.placement = placement{to: to, note: note, byKey: w.ByKey, mayDelete: w.isStructured() || w.Tombstones}
 	if w.FixedKey != nil {
 		p.key = []byte(*w.FixedKey)
 	}
@@ -66,10 +66,10 @@ func (p *preparer) prepare(record *kgo.Record) (_ []*kgo.Record, err error) {
 		record.Partition = likeItsKey
 	}
 	if p.Tombstones && record.Value == nil && !p.to.mayCompact {
-		p.placer.noteOnce("warning: topic %s is not compacted, so tombstones remove none of its records",
+		p.placement.noteOnce("warning: topic %s is not compacted, so tombstones remove none of its records",
 			show.Text(p.to.topic))
 	}
-	p.result, err = p.placer.place(p.result[:0], record, origin, typedKey)
+	p.result, err = p.placement.place(p.result[:0], record, origin, typedKey)
 	return p.result, err
 }
 

@@ -57,8 +57,8 @@ const (
 	createdWithin = 3 * time.Second // a topic that the cluster creates when it is asked for
 )
 
-// openTarget looks up a topic. A missing topic is created like the topic model, or if that is empty, where the
-// cluster allows automatic topic creation.
+// openTarget looks up a topic. A missing topic is created like the topic model, or if that is empty, where
+// the cluster allows automatic topic creation.
 func openTarget(s *ops.Session, topic, model string) (*target, error) {
 	client, err := s.Client()
 	if err != nil {

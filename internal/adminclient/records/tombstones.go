@@ -14,9 +14,9 @@ import (
 	"github.com/chronik-go/chronik/internal/show"
 )
 
-// Compaction removes a value only for a tombstone with the same bytes in the same partition. Clients differ in
-// the partition that they choose, added partitions move keys, and the bytes of a key change with its schema. So
-// no rule can tell where a key is, and the first tombstone has the whole topic read.
+// Compaction removes a value only for a tombstone with the same bytes in the same partition. Clients differ
+// in the partition that they choose, added partitions move keys, and the bytes of a key change with its
+// schema. So no rule can tell where a key is, and the first tombstone has the whole topic read.
 
 // maxIndexBytes bounds the memory of a keyIndex. Beyond it, tombstones are refused.
 const (
@@ -24,8 +24,8 @@ const (
 	placeBytes    = 48
 )
 
-// keyIndex has all places of the keys that have a value in a topic. With an encoder for the keys, two keys are
-// the same if their JSON is, once the encoder's schema has filled in its defaults.
+// keyIndex has all places of the keys that have a value in a topic. With an encoder for the keys, two keys
+// are the same if their JSON is, once the encoder's schema has filled in its defaults.
 type keyIndex struct {
 	keys   *topicKeys
 	newest map[uint64]int32 // It has one more than the index of a key's last place, by the key's identity.
@@ -57,7 +57,7 @@ type tombstone struct {
 }
 
 // appendTombstones appends a tombstone for each place that its key has.
-func (p *placer) appendTombstones(result []*kgo.Record, t tombstone) ([]*kgo.Record, error) {
+func (p *placement) appendTombstones(result []*kgo.Record, t tombstone) ([]*kgo.Record, error) {
 	const advice = "; --as-is writes the tombstone all the same"
 	index, err := p.to.keys.index()
 	if err != nil {
@@ -191,8 +191,8 @@ func frameOf(field serde.Field) (schema.Frame, bool) {
 	return frame, err == nil && !serde.MayBeNumber(frame)
 }
 
-// find returns the places of a tombstone's key. It fails if there are none, and the key may be among those that
-// cannot be compared with it.
+// find returns the places of a tombstone's key. It fails if there are none, and the key may be among those
+// that cannot be compared with it.
 func (x *keyIndex) find(t tombstone) (places []place, err error) {
 	key := serde.KeyOf(t.Record)
 	if x.keys.encoder == nil {
@@ -217,8 +217,8 @@ func (x *keyIndex) find(t tombstone) (places []place, err error) {
 		places = x.appendPlaces(places, identity)
 	}
 	if len(places) == 0 && isUnsure {
-		return nil, errors.New("the topic lacks this key, and has keys of another schema that cannot be compared " +
-			"with it: give their --key-version or --key-subject")
+		return nil, errors.New("the topic lacks this key, and has keys of another schema that cannot be " +
+			"compared with it: give their --key-version or --key-subject")
 	}
 	return places, nil
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/chronik-go/chronik/internal/schema/serde"
 )
 
-// Scan calls each for the records in some ranges of a topic, also for uncommitted ones, until it returns false.
+// Scan calls each for the records in some ranges of a topic, also for uncommitted ones, until it returns
+// false.
 type Scan func(ctx context.Context, client *kgo.Client, topic string, ranges []Range,
 	each func(*kgo.Record) bool) error
 

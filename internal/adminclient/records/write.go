@@ -90,7 +90,8 @@ func (w *Write) Result(s *ops.Session) (*Written, error) {
 	return producer.result(s, target), target.explainRefusal(err)
 }
 
-// feed waits for Feed also after an interrupt, so that it can commit what was written and decide on the error.
+// feed waits for Feed also after an interrupt, so that it can commit what was written and decide on the
+// error.
 func (w *Write) feed(ctx context.Context, sink *Sink) error {
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(gracePeriod, sink.producer.giveUp) })()
 	ended := make(chan struct{})

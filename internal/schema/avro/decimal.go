@@ -85,9 +85,9 @@ func (d *decimal) parse(value any, size int, isAvroJSON bool) ([]byte, error) {
 	return number.Add(number, modulus(size)).FillBytes(make([]byte, size)), nil
 }
 
-// parseAsBytes decides whether a string has the bytes of a decimal, as in Avro's JSON encoding, or the digits of
-// an amount, for which it returns nil. With a scale of 2, "09" is 123.45 in the one and 9.00 in the other, so
-// it refuses a string that can be both.
+// parseAsBytes decides whether a string has the bytes of a decimal, as in Avro's JSON encoding, or the digits
+// of an amount, for which it returns nil. With a scale of 2, "09" is 123.45 in the one and 9.00 in the other,
+// so it refuses a string that can be both.
 func (d *decimal) parseAsBytes(text string, size int, isAvroJSON bool) ([]byte, error) {
 	data, err := parseRaw(text)
 	if err != nil || size > 0 && len(data) != size {

@@ -39,8 +39,8 @@ func (p *parsed) Encode(text []byte, message string) ([]byte, error) {
 	return p.encode(text, message, false)
 }
 
-// EncodeAvroJSON is like Encode for a text in the JSON encoding of Avro's specification, in which a decimal is
-// a string of bytes.
+// EncodeAvroJSON is like Encode for a text in the JSON encoding of Avro's specification, in which a decimal
+// is a string of bytes.
 func (p *parsed) EncodeAvroJSON(text []byte) ([]byte, error) { return p.encode(text, "", true) }
 
 func (p *parsed) encode(text []byte, message string, isAvroJSON bool) ([]byte, error) {
@@ -323,8 +323,8 @@ func (e *encoder) union(n *node, value any, depth int) error {
 	return best
 }
 
-// taggedBranch is branch for a value with a tag. Decode prints decimals as numbers, so a tagged string has the
-// bytes of Avro's JSON encoding, unless it is plainly an amount.
+// taggedBranch is branch for a value with a tag. Decode prints decimals as numbers, so a tagged string has
+// the bytes of Avro's JSON encoding, unless it is plainly an amount.
 func (e *encoder) taggedBranch(n *node, i int, value any, depth int) error {
 	if d := n.branches[i].logical.decimal; d != nil && !d.isPrinted(scalarText(value)) {
 		defer func(before bool) { e.isAvroJSON = before }(e.isAvroJSON)

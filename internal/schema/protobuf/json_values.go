@@ -134,7 +134,8 @@ func (s *Schema) replaceInField(field protoreflect.FieldDescriptor, value any, r
 }
 
 // fieldNamed returns the field or the extension that has a name in ProtoJSON, or nil.
-func (s *Schema) fieldNamed(message protoreflect.MessageDescriptor, name string) protoreflect.FieldDescriptor {
+func (s *Schema) fieldNamed(message protoreflect.MessageDescriptor, name string,
+) protoreflect.FieldDescriptor {
 	if strings.HasPrefix(name, "[") {
 		if found, err := s.types.FindExtensionByName(protoreflect.FullName(strings.Trim(name, "[]"))); err == nil {
 			return found.TypeDescriptor()

@@ -92,8 +92,8 @@ func (s *Serde) Decode(ctx context.Context, subject string, field Field) (Decode
 	return decoded, nil
 }
 
-// EncodeLike converts JSON to a key or a value with the schema and the message that field has. The result names
-// its schema as field does, so it needs the same record header, if any.
+// EncodeLike converts JSON to a key or a value with the schema and the message that field has. The result
+// names its schema as field does, so it needs the same record header, if any.
 func (s *Serde) EncodeLike(ctx context.Context, subject string, field Field, json []byte) ([]byte, error) {
 	frame, err := field.Frame()
 	if err != nil {
