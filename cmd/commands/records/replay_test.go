@@ -293,7 +293,7 @@ func TestAReplayIsRefusedWhereItsKeyMayBeAnywhere(t *testing.T) {
 	sh := newShell(t)
 	sh.create("custom", 200)
 	sh.run("k:v", "write dead -K :")
-	sh.run(strings.Repeat("key:v\n", 1000), "write custom -K : -p 0")
+	sh.run(strings.Repeat("key:v\n", 100_001), "write custom -K : -p 0")
 	sh.refuses("--by-key", "", "copy dead custom")
 	sh.run("", "copy dead custom --by-key")
 }
