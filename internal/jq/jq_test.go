@@ -56,6 +56,14 @@ func TestConditions(t *testing.T) {
 		{`[$key, $headers.trace, $topic, $partition, $offset, $timestamp] == ["ann", "abc", "orders", 1, 7, 5]`, order, "true"},
 		{`($key | startswith("a")) and $headers["trace"] == "abc"`, "no JSON", "true"},
 		{`.a`, "no JSON", "not JSON"},
+		{`.a? == 1`, "no JSON", "false"},
+		{`.a?.b, .c`, "no JSON", "expected an object"},
+		{`.a < .b and .a == 9 and .b - .a == 1.5 and .a + 1 == 10`, `{"a":"009","b":" 10.5"}`, "true"},
+		{`.a == .b`, `{"a":"007","b":"7"}`, "false"},
+		{`.a + .b == "12"`, `{"a":"1","b":"2"}`, "true"},
+		{`.a > 100`, `{"a":""}`, "false"},
+		{`.a > 100`, `{"a":"n/a"}`, "not a number"},
+		{`.at < "2026-12-24 11:00" and .at < "2026-12-24T10:30:00.5Z" and .at > "2026-12-24T11:00:00+01:00"`, order, "true"},
 		{`.a`, "", "not JSON"},
 		{`.a`, `{"a":1}{"a":1}`, "not JSON"},
 		{`.a.b`, `{"a":1}`, "expected an object"},
@@ -126,7 +134,7 @@ func unchanged(t *testing.T, source, value string) (string, error) {
 
 func TestRewritingKeepsTheMeaning(t *testing.T) {
 	for _, source := range []string{
-		`(1, 2) + (10, 20)`, `.id + 1, .id * 2, .id % 7, -.price, 7 / 2`, `"a,b" / ","`, `"ab" * 2`, `.tags - ["x"]`, `. * {customer: {a: 1}}`,
+		`(1, 2) + (10, 20)`, `.id + 1, .id * 2, .id % 7, -.price, 7 / 2`, `"a,b" / ","`, `"ab" * 2`, `"0" * 3`, `.tags - ["x"]`, `. * {customer: {a: 1}}`,
 		`.items[].sku`, `.id[]?`, `.items[][]?`, `.items[.customer.tier - 1].n`, `.items[]["sku"][1:]`, `.tags[-1], .tags[:1]`, `.id.a?`,
 		`"\(1, 2)-\(.tags)-\("a\(3, 4)")"`, `@base64 "a\(.id)b"`, `@uri "a b"`, `{@uri "a\("b c")": 1}`, `.tags | @csv, @json`, `{"a\(1)": 2, (.tags[]): 1, price}`,
 		`."i\("d")"`, `.. | numbers`, `paths`, `paths(numbers)`, `path(.items[].n)`, `path(.. | select(. == 3))`, `path(getpath(["a", 0]))`,

@@ -18,6 +18,7 @@ type rewriter struct {
 	patterns  *patterns
 	called    map[signature]bool // The functions of the library that the expression needs.
 	variables map[string]bool    // The names of the variables that it mentions.
+	catches   bool               // It has ? or try.
 	err       error
 }
 
@@ -67,7 +68,10 @@ func (r *rewriter) expand(node any) error {
 	case *gojq.Query:
 		return expandOperator(node)
 	case *gojq.Term:
+		r.catches = r.catches || node.Type == gojq.TermTypeTry
 		return expandTerm(node)
+	case *gojq.Suffix:
+		r.catches = r.catches || node.Optional
 	case *gojq.String:
 		expandInterpolation(node)
 	case *gojq.Func:
@@ -87,7 +91,11 @@ func expandOperator(query *gojq.Query) error {
 	case query.Meta != nil || len(query.Imports) > 0:
 		return errors.New("modules are not available")
 	case operatorCosts[operator] != "":
-		term := call(operatorName(operator), query.Left, query.Right).Term
+		name := operatorName(operator)
+		if operator == gojq.OpMul && query.Left.Term != nil && query.Left.Term.Type == gojq.TermTypeString {
+			name = "_repetition" // "0" * 3 pads a text, and is no product.
+		}
+		term := call(name, query.Left, query.Right).Term
 		*query = gojq.Query{FuncDefs: query.FuncDefs, Term: term}
 	case operator == gojq.OpAssign:
 		return errors.New("assignments are not available; == compares")

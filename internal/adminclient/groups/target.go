@@ -77,6 +77,16 @@ type selection struct {
 // maxPartitions bounds what a range can ask for.
 const maxPartitions = 1 << 20
 
+func parseSelections(texts []string) (selections []selection, err error) {
+	selections = make([]selection, len(texts))
+	for i, text := range texts {
+		if selections[i], err = parseSelection(text); err != nil {
+			return nil, err
+		}
+	}
+	return selections, nil
+}
+
 // parseSelection reads "orders", "orders:3" and "orders:0-3,7". Names of topics have no colon.
 func parseSelection(text string) (selection, error) {
 	topic, list, some := strings.Cut(strings.TrimSpace(text), ":")
