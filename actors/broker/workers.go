@@ -84,8 +84,8 @@ type WorkerOptions struct {
 	// MaxDeliveries is the number of deliveries after which a record is given up. By default, brokers use 5
 	// and allow 2 to 10. If it is set and RetryPeriod is not, a job has one attempt for each delivery.
 	MaxDeliveries int
-	// DeadLetterTopic gets the records that are rejected or given up. It is created if necessary. The default is
-	// the topic that the group has, or else "dlq." and Name. By default, brokers require that prefix.
+	// DeadLetterTopic gets the records that are rejected or given up. It is created if necessary. The default
+	// is the topic that the group has, or else "dlq." and Name. By default, brokers require that prefix.
 	DeadLetterTopic string
 	// AllowDropping lets a group work without a dead-letter topic, and so drop those records. Otherwise Await
 	// fails if the group cannot have one, as before Kafka 4.4. A topic that the group has already stays.
@@ -103,20 +103,22 @@ type WorkerOptions struct {
 	// A member that may describe the group's configs requires a dead-letter topic in them; see AllowDropping.
 	Preconfigured bool
 	// JobTimeout is how long a worker may take to respond. After that its record is retried and the worker is
-	// replaced, even if it still blocks. A new worker has as much time again to start. The default is 5 minutes.
+	// replaced, even if it still blocks. A new worker has as much time again to start. The default is 5
+	// minutes.
 	JobTimeout time.Duration
 	// MaxPrefetch bounds the records that wait for a worker. Within it, the member acquires about 100 ms of
 	// work in advance. The default is 500, and -1 acquires records only for idle workers.
 	MaxPrefetch int
 	// RetryPeriod is the sum of the pauses between the deliveries of a record whose worker responds with
-	// Job.Retry, panics or times out. So it is the longest outage that a job outlasts. The default is 6 minutes,
-	// and -1 delivers records again at once. With 5 deliveries, the default pauses are 1, 6, 43 and 309 s.
-	// When ten records have failed and none has succeeded since, jobs are repeated without using up deliveries,
-	// for this long and with pauses of up to a twelfth of it. With MaxDeliveries, that needs RetryPeriod to be
-	// set. Unless it or RetryDelay is set, pauses end early when they keep healthy jobs from being delivered.
+	// Job.Retry, panics or times out. So it is the longest outage that a job outlasts. The default is 6
+	// minutes, and -1 delivers records again at once. With 5 deliveries, the default pauses are 1, 6, 43 and
+	// 309 s. When ten records have failed and none has succeeded since, jobs are repeated without using up
+	// deliveries, for this long and with pauses of up to a twelfth of it. With MaxDeliveries, that needs
+	// RetryPeriod to be set. Unless it or RetryDelay is set, pauses end early when they keep healthy jobs from
+	// being delivered.
 	RetryPeriod time.Duration
-	// RetryDelay is the first and shortest of these pauses. The default is 1 s, or 3 s with 4 deliveries and 9 s
-	// with 3. With 2 deliveries, the only pause is RetryPeriod, unless RetryDelay is longer.
+	// RetryDelay is the first and shortest of these pauses. The default is 1 s, or 3 s with 4 deliveries and 9
+	// s with 3. With 2 deliveries, the only pause is RetryPeriod, unless RetryDelay is longer.
 	RetryDelay time.Duration
 }
 

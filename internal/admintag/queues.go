@@ -43,8 +43,9 @@ func (j Jobs) Age(now time.Time) time.Duration {
 func (j Jobs) Plus(other Jobs) Jobs {
 	oldest := min(cmp.Or(j.Oldest, other.Oldest), cmp.Or(other.Oldest, j.Oldest))
 	return Jobs{
-		j.Ready + other.Ready, j.Running + other.Running, j.Scheduled + other.Scheduled, j.Retrying + other.Retrying,
-		j.Blocked + other.Blocked, j.Unread + other.Unread, j.IsReading || other.IsReading, oldest,
+		j.Ready + other.Ready, j.Running + other.Running, j.Scheduled + other.Scheduled,
+		j.Retrying + other.Retrying, j.Blocked + other.Blocked, j.Unread + other.Unread,
+		j.IsReading || other.IsReading, oldest,
 	}
 }
 

@@ -185,7 +185,7 @@ var Problems = []Definition{
 		Manual: "`transaction list` names it; see [Transactions](../use/transactions.md)"},
 	{Kind: UnfinishedJobs, Means: "`cannot finish records`", Cost: degraded, Traits: AllowsRestart,
 		Advice: "see docs/reference/share-groups.md", Manual: "see [Share groups](share-groups.md#dead-letters)"},
-	{Kind: RetentionWaits, Means: "`retention waits for unfinished jobs`", Cost: attention, Traits: AllowsRestart,
+	{Kind: RetentionWaits, Means: "`retention waits`", Cost: attention, Traits: AllowsRestart,
 		Advice: "chronik-server queue show counts them; run workers, or raise the retention",
 		Manual: "run workers, or raise the retention"},
 	{Kind: Unclassified, Means: "a node of another release reports the problem", Cost: degraded,

@@ -37,8 +37,8 @@ type Program struct {
 type expression struct {
 	code                 *gojq.Code
 	readsValue, readsKey bool
-	// catches says that the expression has ? or try. It then gets a value that is not JSON as a string, in which
-	// it finds no fields, and fails only if it does not catch that.
+	// catches says that the expression has ? or try. It then gets a value that is not JSON as a string, in
+	// which it finds no fields, and fails only if it does not catch that.
 	catches bool
 }
 

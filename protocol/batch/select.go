@@ -90,6 +90,8 @@ func (s *Selector) Append(to []byte, offsets []protocol.Offset, maxBytes int) (_
 	selected := Batch(to[begin:])
 	binary.BigEndian.PutUint32(selected[atLength:], uint32(len(selected)-Overhead))
 	binary.BigEndian.PutUint32(selected[atCount:], uint32(count))
+	// A client skips a batch whose offsets an earlier one has covered, and the next may be from the same source.
+	binary.BigEndian.PutUint32(selected[atLastOffsetDelta:], uint32(offsets[n-1]-s.source.BaseOffset()))
 	selected.sign()
 	return to, n, nil
 }

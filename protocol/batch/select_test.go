@@ -30,7 +30,7 @@ func TestASelectionIsAValidBatchOfExactlyItsRecords(t *testing.T) {
 			asked := []protocol.Offset{100, 107, 108, 149}
 			data, n, err := selector.Append([]byte("before"), asked, test.maxBytes)
 			selected, rest, _ := Split(data[len("before"):])
-			if err != nil || n != test.n || len(rest) > 0 || !selected.VerifyCRC() {
+			if err != nil || n != test.n || len(rest) > 0 || !selected.VerifyCRC() || selected.NextOffset() != asked[n-1]+1 {
 				t.Fatalf("%s, %+v: got %d offsets, %d more bytes and %v", codec, test, n, len(rest), err)
 			}
 			var got []protocol.Offset

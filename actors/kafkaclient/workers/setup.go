@@ -141,7 +141,8 @@ func (o *Options) wantedConfigs(current configs) map[string]string {
 func (s *setup) configureGroup(c *kit.Context) {
 	changes := maps.Clone(s.wanted)
 	maps.DeleteFunc(changes, func(name, value string) bool {
-		// A choice that equals only the broker's default is set too, or another member's default would replace it.
+		// A choice that equals only the broker's default is set too, or another member's default would replace
+		// it.
 		return s.current[name].value == value && (s.current[name].own || defaultConfigs[name] == "")
 	})
 	s.alter(c, s.group(), changes, func(c *kit.Context) {

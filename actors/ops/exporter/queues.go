@@ -18,7 +18,7 @@ type queueLine struct {
 // the leaders of that topic export them, with its name and its partitions.
 func (p *Page) writeQueues(t *text, i *image.Image) {
 	lines, dead := p.queueLines(i)
-	t.family("chronik_queue_jobs", "Jobs of a queue: ready, running, waiting, dead, or not yet read by the leader.")
+	t.family("chronik_queue_jobs", "Jobs of a queue that are ready, running, waiting, dead or unread.")
 	count := func(l *queueLine, state string, jobs int64) {
 		l.begin(t)
 		t.label("state", state)
@@ -70,7 +70,8 @@ func (p *Page) queueLines(i *image.Image) (lines, dead []queueLine) {
 					lines = append(lines, queueLine{group, replica, jobs})
 				}
 			})
-			if letters := i.Topic(i.GroupConfigs(group)[kafkaconfig.ShareDeadLetters]); letters != nil && !seen[group] {
+			letters := i.Topic(i.GroupConfigs(group)[kafkaconfig.ShareDeadLetters])
+			if letters != nil && !seen[group] {
 				led(letters, func(r *partition.Replica) { dead = append(dead, queueLine{group: group, replica: r}) })
 			}
 			seen[group] = true

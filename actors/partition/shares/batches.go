@@ -9,8 +9,8 @@ import (
 )
 
 // batchSet holds the batches of one group, and coalesces neighbours that have the same state and delivery
-// count. It is a tree, because a job that is scheduled far ahead holds the start offset, and the jobs after it
-// can leave hundreds of thousands of batches. The zero value is empty.
+// count. It is a tree, because a job that is scheduled far ahead holds the start offset, and the jobs after
+// it can leave hundreds of thousands of batches. The zero value is empty.
 type batchSet struct {
 	tree     *btree.BTreeG[Batch] // by First; nil while it is empty, so that an idle group holds no memory
 	complete int64                // see State.Complete

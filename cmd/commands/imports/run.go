@@ -79,8 +79,8 @@ const (
 	// Records produced during a round are copied in another round. The rounds end when one is shorter than
 	// shortRound, or no shorter than the last, which means that the import is not catching up.
 	shortRound = 2 * time.Second
-	// openTxnTimeout is how long to wait for transactions that are open when all else is copied. Kafka ends them
-	// after a minute, unless their producer has asked for more time.
+	// openTxnTimeout is how long to wait for transactions that are open when all else is copied. Kafka ends
+	// them after a minute, unless their producer has asked for more time.
 	openTxnTimeout      = 75 * time.Second
 	openTxnSilence      = 3 * time.Second // A longer wait is explained to the user.
 	openTxnPollInterval = 500 * time.Millisecond

@@ -129,9 +129,9 @@ func (q *Create) plan(c *cluster) (steps []step, made Rules, err error) {
 		return nil, made, err
 	}
 	maps.Copy(has, wanted)
-	return []step{
-		forLetters, func(validateOnly bool) error { return c.alter(group(q.Group), forGroup, validateOnly) }, forTopic,
-	}, rulesOf(q.Topic, q.Group, kafkaconfig.QueueOf(has), letters), nil
+	made = rulesOf(q.Topic, q.Group, kafkaconfig.QueueOf(has), letters)
+	configure := func(validateOnly bool) error { return c.alter(group(q.Group), forGroup, validateOnly) }
+	return []step{forLetters, configure, forTopic}, made, nil
 }
 
 // topicConfigs returns the configs to set for the queue's topic.

@@ -201,8 +201,8 @@ func (r *replay) deleteBelow(index int32, offset int64) error {
 	return topic(r.DeadLetters).failed(cmp.Or(err, answers.Error()))
 }
 
-// read calls visit with the records of a dead-letter partition between two offsets, a fetch at a time.
-func (r *replay) read(index int32, from, end int64, visit func([]*kgo.Record) error) error {
+// read calls each with the records of a dead-letter partition between two offsets, a fetch at a time.
+func (r *replay) read(index int32, from, end int64, each func([]*kgo.Record) error) error {
 	if from >= end {
 		return nil
 	}
@@ -226,7 +226,7 @@ func (r *replay) read(index int32, from, end int64, visit func([]*kgo.Record) er
 		if len(letters) == 0 {
 			continue
 		}
-		if err := visit(letters); err != nil {
+		if err := each(letters); err != nil {
 			return err
 		}
 	}

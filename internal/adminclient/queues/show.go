@@ -74,7 +74,8 @@ func (q *Show) Run(s *ops.Session) error {
 	count := func(n *int64) show.Cell { return show.Optional(n, show.Count, "-") }
 	age := func(seconds float64) string { return show.Time(time.Duration(seconds * float64(time.Second))) }
 	for _, one := range queues {
-		table.Row(one.Topic, one.Group, map[bool]string{false: "any", true: "by key"}[one.Ordered], count(one.Ready),
+		order := map[bool]string{false: "any", true: "by key"}[one.Ordered]
+		table.Row(one.Topic, one.Group, order, count(one.Ready),
 			count(one.Running), count(one.Waiting), count(one.Dead), show.Optional(one.OldestSeconds, age, "-"))
 	}
 	problems = append(problems, table.End())

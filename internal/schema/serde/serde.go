@@ -42,8 +42,8 @@ type Decoded struct {
 	JSON []byte // on one line
 	// Warning says why the JSON may not be what the producer meant. It is usually empty.
 	Warning string
-	// Unquote takes JSON as encoding/json has parsed it, and gives a json.Number to each integer that the format
-	// prints as a string. It is nil if the format has no such integers.
+	// Unquote takes JSON as encoding/json has parsed it, and gives a json.Number to each integer that the
+	// format prints as a string. It is nil if the format has no such integers.
 	Unquote func(value any) any
 }
 

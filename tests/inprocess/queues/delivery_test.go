@@ -79,6 +79,24 @@ func TestScheduledJobsComeOnTimeAndTakeNoLocks(t *testing.T) {
 	})
 }
 
+func TestJobsThatWereStagedFromOneBatchAllArrive(t *testing.T) {
+	inScene(t, "", func(s *scene) {
+		const afterIdleCheck = 66 * time.Second // The batch is then no longer in memory.
+		s.produce(newJob("a", afterIdleCheck), newJob("far", time.Hour), newJob("b", afterIdleCheck))
+		s.worker("workers", "w").gets("a", "b")
+	})
+}
+
+func TestAJobThatAClientTakesForAGapComesAgain(t *testing.T) {
+	inScene(t, "", func(s *scene) {
+		s.add("missed")
+		w := s.worker("workers", "w")
+		w.gets("missed")
+		w.ack(0, "missed")
+		w.gets("missed")
+	})
+}
+
 func TestBadDueTimesAreRefusedByQueuesOnly(t *testing.T) {
 	inScene(t, "", func(s *scene) {
 		now := time.Now()

@@ -51,7 +51,7 @@ func TestTheTableOfMetricsIsComplete(t *testing.T) {
 
 // exported matches the name and the help text of a metric in the sources of the exporter, which writes its
 // page without a registry.
-var exported = regexp.MustCompile(`"(kafka_[a-z_]+)",\s*"([^"]+)"`)
+var exported = regexp.MustCompile(`"((?:kafka|chronik_queue)_[a-z_]+)",\s*"([^"]+)"`)
 
 // The page of metrics also has those of topics and groups.
 func TestTheTableOfKafkaMetricsIsComplete(t *testing.T) {

@@ -196,8 +196,8 @@ func (r *run) checkEmpty() error {
 	return nil
 }
 
-// read visits all records of a topic.
-func (r *run) read(topic string, visit func(*kgo.Record, *queuemodel.Fate)) {
+// read calls each with all records of a topic.
+func (r *run) read(topic string, each func(*kgo.Record, *queuemodel.Fate)) {
 	client, left := r.Client(r.t, kgo.ConsumeTopics(topic)), int64(0)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Minute)
@@ -209,7 +209,7 @@ func (r *run) read(topic string, visit func(*kgo.Record, *queuemodel.Fate)) {
 	ends.Each(func(end kadm.ListedOffset) { left += end.Offset })
 	for left > 0 && ctx.Err() == nil {
 		client.PollFetches(ctx).EachRecord(func(record *kgo.Record) {
-			r.locked(func() { visit(record, r.fateOf(record)) })
+			r.locked(func() { each(record, r.fateOf(record)) })
 			left--
 		})
 	}

@@ -47,7 +47,7 @@ type job struct {
 	failedWrites int             // consecutive failed writes
 	failedReads  int             // consecutive failed reads of the source records
 	timer        kit.Reminder    // ends the attempt or the backoff
-	backingOff   bool            // It does not count towards maxInflight then, so a broken topic holds up no other group.
+	backingOff   bool            // It does not count towards maxInflight then.
 }
 
 const (
@@ -219,7 +219,8 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	records, err := one.nextBatch(c.Now(), settings.Copy || one.NeedsContent, maxBytes)
 	if err == nil {
 		one.failedReads = 0
-	} else if one.failedReads++; one.failedReads >= maxAttempts && !one.Source.AwaitsRepair() && !one.NeedsContent {
+	} else if one.failedReads++; one.failedReads >= maxAttempts && !one.NeedsContent &&
+		!one.Source.AwaitsRepair() {
 		// The headers alone still say where the records are.
 		a.log.Error().Err(err).Str("group", one.Group).Str("topic", one.Source.Topic).
 			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).

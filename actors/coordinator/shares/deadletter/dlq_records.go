@@ -24,7 +24,8 @@ const (
 	maxRecords = 1000
 	// overhead is an upper bound on the size of a record without its key, value and headers.
 	overhead = 64
-	// maxRatio is how many times larger than a batch of the DLQ a record may be, if its content is to be copied.
+	// maxRatio is how many times larger than a batch of the DLQ a record may be, if its content is to be
+	// copied.
 	maxRatio = 16
 )
 

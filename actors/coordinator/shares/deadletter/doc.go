@@ -44,8 +44,8 @@
 // The dead letter of a job in a work queue never lacks its content: it is retried and reported instead.
 //
 // Kafka archives a record whose dead letter cannot be written, and so loses it. Here it stays Archiving until
-// the write succeeds, or the group no longer has a dead-letter topic. The writer reports that by Delayed, which
-// becomes a problem in the status of the cluster.
+// the write succeeds, or the group no longer has a dead-letter topic. The writer reports that by Delayed,
+// which becomes a problem in the status of the cluster.
 //
 // Imported by actors/coordinator/shares/sharepartition and actors/coordinator/shares.
 //

@@ -55,7 +55,7 @@ type Index struct {
 
 	distant, upcoming timeline // the scheduled jobs, before and after NextUpcoming, by entry.order
 	ready             timeline // by entry.order
-	postponed         timeline // by the end of the wait, on the monotonic clock
+	delayed           timeline // by the end of the wait, on the monotonic clock
 	blocked           int
 }
 
@@ -152,7 +152,7 @@ func (x *Index) becomeHead(e *entry, now Now) {
 	case e.isDying:
 		x.dying = append(x.dying, Job{Offset: e.offset, Deliveries: e.deliveries, IsDying: true})
 	case e.deliveries > 0:
-		x.postponed.push(now.Monotonic+x.backoffOf(e), e)
+		x.delayed.push(now.Monotonic+x.backoffOf(e), e)
 	default:
 		x.ready.push(e.order, e)
 	}
@@ -170,10 +170,10 @@ func (x *Index) backoffOf(e *entry) int64 {
 	return min(wait+int64(jitter), x.Backoff.Max.Milliseconds()) + 1
 }
 
-// EndBackoffs makes the postponed jobs ready whose wait is over.
+// EndBackoffs makes the delayed jobs ready whose wait is over.
 func (x *Index) EndBackoffs(now Now) {
-	for x.postponed.earliest() <= now.Monotonic {
-		e := x.postponed.pop()
+	for x.delayed.earliest() <= now.Monotonic {
+		e := x.delayed.pop()
 		x.ready.push(e.order, e)
 	}
 }
@@ -181,7 +181,7 @@ func (x *Index) EndBackoffs(now Now) {
 // NextTimes returns when the next scheduled job is due, and when the next backoff ends. Each is
 // math.MaxInt64 if there is none.
 func (x *Index) NextTimes() Now {
-	return Now{min(x.distant.earliest(), x.upcoming.earliest()), x.postponed.earliest()}
+	return Now{min(x.distant.earliest(), x.upcoming.earliest()), x.delayed.earliest()}
 }
 
 // Take makes up to most of the oldest ready jobs running, and returns them by offset. A job that has had
@@ -221,9 +221,9 @@ func (x *Index) Return(offset protocol.Offset) {
 	x.ready.push(e.order, e)
 }
 
-// Postpone is Return after a time on the monotonic clock.
-func (x *Index) Postpone(offset protocol.Offset, until int64) {
-	x.postponed.push(until, x.byOffset.find(offset))
+// Delay is Return after a time on the monotonic clock.
+func (x *Index) Delay(offset protocol.Offset, until int64) {
+	x.delayed.push(until, x.byOffset.find(offset))
 }
 
 // Release begins the backoff of a running job whose delivery has failed.
@@ -249,16 +249,16 @@ func (x *Index) Finish(offset protocol.Offset, now Now) {
 }
 
 // Counts are the numbers of unfinished jobs by state.
-type Counts struct{ Ready, Running, Scheduled, Postponed, Blocked int }
+type Counts struct{ Ready, Running, Scheduled, Delayed, Blocked int }
 
 // Len returns the number of unfinished jobs.
 func (x *Index) Len() int { return x.byOffset.len() }
 
 // Counts returns the numbers of jobs.
 func (x *Index) Counts() Counts {
-	c := Counts{Ready: len(x.ready), Postponed: len(x.postponed), Blocked: x.blocked}
+	c := Counts{Ready: len(x.ready), Delayed: len(x.delayed), Blocked: x.blocked}
 	c.Scheduled = len(x.distant) + len(x.upcoming)
-	c.Running = x.Len() - c.Ready - c.Scheduled - c.Postponed - c.Blocked
+	c.Running = x.Len() - c.Ready - c.Scheduled - c.Delayed - c.Blocked
 	return c
 }
 

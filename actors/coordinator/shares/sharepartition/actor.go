@@ -1,9 +1,7 @@
 package sharepartition
 
 import (
-	"cmp"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -43,16 +41,14 @@ type Actor struct {
 	window      *window.Window   // nil while the durable state is being loaded
 	stash       *kit.Stash       // messages that arrived during the load
 	writes      []pendingWrite   // uncommitted state writes, oldest first
-	callers     []caller         // callers whose acknowledgements go into the next write
+	next        pendingWrite     // collects the callers and causes of the next write
 	waiting     []waiter         // sessions that wait for records, in arrival order
 	notified    window.SessionID // session that was sent Ready and has not responded; 0 if none
-	watch       uint64           // token of the newest partition.Wait
-	watched     bool             // that Wait has not fired yet
-	lockTimer   kit.Reminder     // fires when the earliest acquisition lock expires
-	time        stopwatch        // time base of the acquisition locks
-	counted     atomic.Int64     // in-flight records that the gauge currently includes
-	busy        bool             // a request has arrived since the last idle check
-	image       *image.Image     // metadata image from which current was read
+	watch       watch
+	lockTimer   kit.Reminder // fires when the earliest acquisition lock expires
+	time        stopwatch    // time base of the acquisition locks
+	busy        bool         // a request has arrived since the last idle check
+	image       *image.Image // metadata image from which current was read
 	current     Settings
 	stopping    bool            // the actor stops at the end of this turn
 	startOffset protocol.Offset // initial start offset of a new group, while it is being written
@@ -63,17 +59,14 @@ type Actor struct {
 	pendingChecks  int     // unanswered leadership checks; no records are acquired meanwhile
 	fetchingRemote bool    // the next records are being fetched from remote storage
 
-	archiving []archiving              // ranges that are not in the dead-letter topic yet, oldest first
-	dlqSends  int                      // how many of them the DLQ writer has
-	causes    []window.Acknowledgement // the rejections with a cause that go into the next write
+	archiving []archiving // ranges that are not in the dead-letter topic yet, oldest first
+	dlqSends  int         // how many of them the DLQ writer has
 
 	jobs *jobs // nil unless the topic is a work queue of the group
 	// isUninitialized says that the group has no durable state here yet. The actor only counts the jobs then.
 	isUninitialized bool
 
-	ledger   *capacity.Ledger
-	status   *partition.ShareStatusCell
-	withdraw func() // takes back the status, the ledger and the gauge
+	published *published
 
 	proposals coordinatorkit.Proposals[uint64] // with the tokens that propose was given
 	idleTimer kit.Reminder
@@ -83,7 +76,13 @@ type Actor struct {
 type pendingWrite struct {
 	number  uint16
 	callers []caller
-	causes  []window.Acknowledgement
+	causes  []window.Acknowledgement // the rejections that name one
+}
+
+// watch is the newest partition.Wait.
+type watch struct {
+	token  uint64
+	isOpen bool // It has not fired yet.
 }
 
 // caller identifies the sender of a request that awaits a reply.
@@ -144,14 +143,8 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	metrics, counted, ledger := a.options.Metrics, &a.counted, a.options.Account.Open()
-	status, withdrawStatus := a.replica.OpenShareStatus(a.options.Group)
-	a.ledger, a.status, a.withdraw = ledger, status, func() {
-		metrics.inFlight(counted, 0)
-		ledger.Close()
-		withdrawStatus()
-	}
-	c.OnReplace(a.withdraw)
+	a.published = openPublished(&a.options)
+	c.OnReplace(a.published.withdraw)
 	a.propose(c, readState, partition.ReadShares{Group: a.options.Group})
 	a.idleTimer.Set(c, idleInterval, idle{})
 }
@@ -207,7 +200,7 @@ func (a *Actor) serve(c *kit.Context, message any) {
 	case Reload:
 		a.stopping = true
 	case partition.Woken:
-		a.watched = a.watched && m.Token != a.watch
+		a.watch.isOpen = a.watch.isOpen && m.Token != a.watch.token
 	case deadletter.Delivered:
 		a.onDelivered(c, m)
 	case deadletter.Delayed:
@@ -268,11 +261,11 @@ func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 		a.options.Metrics.acknowledged(m.All)
 		for _, one := range m.All {
 			if one.Cause != "" {
-				a.causes = append(a.causes, one)
+				a.next.causes = append(a.next.causes, one)
 			}
 		}
 		if a.window.Changed() && !planted.AcceptEarly {
-			a.callers = append(a.callers, caller{m.ReplyTo, m.Token})
+			a.next.callers = append(a.next.callers, caller{m.ReplyTo, m.Token})
 			return
 		}
 	}
@@ -320,29 +313,13 @@ func (a *Actor) endTurn(c *kit.Context) {
 	if a.jobs != nil {
 		a.advanceQueue(c)
 	}
-	if a.window.Changed() && len(a.writes) < maxWrites && (!a.wasRefused || len(a.callers) > 0) {
+	if a.window.Changed() && len(a.writes) < maxWrites && (!a.wasRefused || len(a.next.callers) > 0) {
 		a.flush(c)
 	}
 	a.notifyWaiter(c)
 	a.armLockTimer(c)
-	c.Guard(func() { a.options.Metrics.inFlight(&a.counted, a.window.InFlight()) })
+	c.Guard(func() { a.options.Metrics.inFlight(&a.published.inFlight, a.window.InFlight()) })
 	a.publishStatus()
-}
-
-// publishStatus tells operators of the jobs and of what keeps records unfinished.
-func (a *Actor) publishStatus() {
-	status := partition.ShareStatus{Epoch: a.epoch, Config: a.replica.Config()}
-	problem := a.deadLetterProblem()
-	if a.jobs != nil {
-		status.Jobs, status.Start = a.jobs.counted(), a.jobs.Start()
-		problem = cmp.Or(problem, a.jobs.problem, a.jobs.unreadable)
-	}
-	if problem != nil {
-		status.Problem = problem.Error()
-	}
-	if before := a.status.Load(); before == nil || *before != status {
-		a.status.Store(new(status))
-	}
 }
 
 // flush proposes all changes since the last write.
@@ -353,8 +330,8 @@ func (a *Actor) flush(c *kit.Context) {
 			b.First = a.jobs.CoveredFrom(b.First)
 		}
 	}
-	a.writes = append(a.writes, pendingWrite{number: write.Number, callers: a.callers, causes: a.causes})
-	a.callers, a.causes = nil, nil
+	a.writes = append(a.writes, pendingWrite{write.Number, a.next.callers, a.next.causes})
+	a.next = pendingWrite{}
 	a.propose(c, uint64(write.Number), partition.WriteShares{
 		Group: a.options.Group, StateEpoch: a.state, Epoch: a.epoch, Start: write.Start, Batches: write.Batches,
 	})
@@ -427,7 +404,7 @@ func (a *Actor) notifyWaiter(c *kit.Context) {
 // watchPartition asks the partition for a wake-up when its log grows or its leadership changes. The request
 // names the leadership that this turn has seen, so that a change since then is not missed.
 func (a *Actor) watchPartition(c *kit.Context) {
-	if a.watched {
+	if a.watch.isOpen {
 		return
 	}
 	settings, view := a.settings(), a.replica.View()
@@ -438,24 +415,24 @@ func (a *Actor) watchPartition(c *kit.Context) {
 	if a.jobs != nil {
 		offset = a.jobs.seen
 	}
-	a.watch++
-	a.watched = true
+	a.watch.token++
+	a.watch.isOpen = true
 	a.replica.Await(partition.Wait{
 		Offset: offset, Stable: settings.Committed, Known: a.leadership,
-		ReplyTo: c.Self(), Token: a.watch,
+		ReplyTo: c.Self(), Token: a.watch.token,
 	})
 }
 
 func (a *Actor) unwatch(c *kit.Context) {
-	if a.watched {
-		a.watched = false
-		a.replica.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: a.watch})
+	if a.watch.isOpen {
+		a.watch.isOpen = false
+		a.replica.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: a.watch.token})
 	}
 }
 
 func (a *Actor) onStopping(c *kit.Context) {
 	a.unwatch(c)
-	a.withdraw()
+	a.published.withdraw()
 }
 
 func (w *pendingWrite) reply(code protocol.Code) {

@@ -39,7 +39,7 @@ func (a *Actor) acquireJobs(c *kit.Context, m *Acquire) Acquired {
 	for len(taken) > 0 && (data == nil || len(data) < m.MaxBytes) {
 		grown, n, err := j.contents.appendJobs(data, a.replica.View(), taken, m.MaxBytes)
 		if err != nil {
-			failed = cmp.Or(failed, a.postpone(c, taken[0].Offset, err))
+			failed = cmp.Or(failed, a.delay(c, taken[0].Offset, err))
 			taken = taken[1:]
 			continue
 		}
@@ -87,16 +87,16 @@ func (j *jobs) fairShare(locks int) int {
 	return (min(j.Counts().Ready, (locks+1)/2) + len(j.workers) - 1) / len(j.workers)
 }
 
-// postpone sets aside a job that cannot be read now, so that it holds up no others. It returns the error
+// delay sets aside a job that cannot be read now, so that it holds up no others. It returns the error
 // unless the job is only on its way from remote storage.
-func (a *Actor) postpone(c *kit.Context, offset protocol.Offset, err error) error {
+func (a *Actor) delay(c *kit.Context, offset protocol.Offset, err error) error {
 	pause := readRetry
 	if _, isRemote := errors.AsType[*partitionlog.NotCachedError](err); isRemote {
 		pause, err = remoteRetry, nil
 	} else {
 		a.jobs.unreadable = fmt.Errorf("offset %d cannot be read: %w", offset, err)
 	}
-	a.jobs.Postpone(offset, a.deadlineAfter(c, pause))
+	a.jobs.Delay(offset, a.deadlineAfter(c, pause))
 	return err
 }
 

@@ -24,12 +24,13 @@ const (
 	maxStagingSpan = 2 * time.Minute
 )
 
-// contents keeps the records of the jobs that are delivered next. Without it, a batch of a thousand jobs would
-// be read and decompressed for each response that has one of them.
+// contents keeps the records of the jobs that are delivered next. Without it, a batch of a thousand jobs
+// would be read and decompressed for each response that has one of them.
 //
 // Most jobs are delivered in about the order of the log, so the last few batches serve them. Scheduled jobs
 // are not, since each batch can have all due times. Whenever a batch is read, its jobs that are due soon are
-// therefore staged, each as a batch of its own. The span of "soon" shrinks as the staged jobs fill their memory.
+// therefore staged, each as a batch of its own. The span of "soon" shrinks as the staged jobs fill their
+// memory.
 type contents struct {
 	index *queue.Index
 

@@ -140,7 +140,8 @@ func (a *Actor) advanceQueue(c *kit.Context) {
 // shouldRead reports whether the index should grow now, and notes if it may not.
 func (a *Actor) shouldRead(now queue.Now) bool {
 	j, counts := a.jobs, a.jobs.Counts()
-	isFuller := func(part float64) bool { return j.Len() >= a.settings().Records && a.options.Account.IsFuller(part) }
+	isLarge := j.Len() >= a.settings().Records
+	isFuller := func(part float64) bool { return isLarge && a.options.Account.IsFuller(part) }
 	lacksJobs := counts.Ready == 0 && len(a.waiting) > 0
 	switch {
 	case j.End() >= j.seen:
@@ -253,8 +254,8 @@ func (a *Actor) addBatch(b batch.Batch, now queue.Now) error {
 	})
 }
 
-// armQueueTimer sets the timer for the next time at which a job gets ready or is staged, or a read is repeated. Without
-// admits, due jobs wait for the log and not for the time.
+// armQueueTimer sets the timer for the next time at which a job gets ready or is staged, or a read is
+// repeated. Without admits, due jobs wait for the log and not for the time.
 func (a *Actor) armQueueTimer(c *kit.Context, now queue.Now, admits bool) {
 	j, next := a.jobs, a.jobs.NextTimes()
 	at := next.Monotonic
@@ -286,7 +287,8 @@ func (a *Actor) chargeQueue() {
 	}
 	bytes := int64(j.Len()*queue.JobBytes+j.contents.bytes()) / step * step
 	if bytes != j.charged {
-		a.ledger.Add(capacity.ShareSessions, capacity.UserOf(a.options.Group), capacity.Amount{Bytes: bytes - j.charged})
+		change := capacity.Amount{Bytes: bytes - j.charged}
+		a.published.ledger.Add(capacity.ShareSessions, capacity.UserOf(a.options.Group), change)
 		j.charged = bytes
 	}
 }
@@ -306,7 +308,7 @@ func (j *jobs) counted() admintag.Jobs {
 	counts := j.Counts()
 	return admintag.Jobs{
 		Ready: int64(counts.Ready), Running: int64(counts.Running), Scheduled: int64(counts.Scheduled),
-		Retrying: int64(counts.Postponed), Blocked: int64(counts.Blocked), Unread: int64(max(0, j.seen-j.End())),
+		Retrying: int64(counts.Delayed), Blocked: int64(counts.Blocked), Unread: int64(max(0, j.seen-j.End())),
 		IsReading: j.isReading, Oldest: j.Oldest(),
 	}
 }

@@ -70,6 +70,10 @@ func (w *Window) finish(r *run, outcome AckType, l Limits, until packedDeadline)
 	case Reject:
 		w.archive(r, l, true)
 	case Gap:
+		if w.isSparse { // Each acquired offset of a queue has a job, which the client has missed.
+			w.release(r, l)
+			return
+		}
 		w.transition(r, shares.Archived)
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// A sparse window belongs to a work queue, whose index decides which records are acquired (package queue). The
-// window then has the state of only those records that are Acquired or Archiving, or are part of an
+// A sparse window belongs to a work queue, whose index decides which records are acquired (package queue).
+// The window then has the state of only those records that are Acquired or Archiving, or are part of an
 // uncommitted write. All others are untracked, whether they wait or are finished, so the number of runs does
 // not grow with the number of waiting jobs.
 

@@ -133,7 +133,8 @@ func (w *Window) PendingDLQ(l Limits) []DLQRange {
 }
 
 // Rollback restores the previous state of the records of a rejected write. Their locks keep their deadlines,
-// which may have passed. The end of an archiving moves to the next write instead, since nobody would repeat it.
+// which may have passed. The end of an archiving moves to the next write instead, since nobody would repeat
+// it.
 func (w *Window) Rollback(number uint16) {
 	w.written = 0
 	for i := range w.runs {

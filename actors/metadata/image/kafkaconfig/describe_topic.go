@@ -9,7 +9,7 @@ func (l Layers) DescribeTopic() []Entry {
 	var entries []Entry
 	for _, definition := range Topic.All() {
 		entry := l.ResolveTopic(definition)
-		if definition.Hidden && entry.Unset || definition.Name == ProtectionKept ||
+		if definition.Hidden && entry.Source == SourceDefault || definition.Name == ProtectionKept ||
 			definition.Name == DefaultReplication {
 			continue
 		}
