@@ -74,7 +74,9 @@ func (s *Selector) Append(to []byte, offsets []protocol.Offset, maxBytes int) (_
 		}
 		return append(to, selected.sign()...), len(offsets), nil
 	}
-	begin, count := len(to), 0
+	// The result covers only the selected offsets. A response can have several selections from one source, and
+	// clients skip or refuse a batch that overlaps the one before.
+	begin, count, shift := len(to), 0, int32(offsets[0]-s.source.BaseOffset())
 	to = append(to, s.source[:HeaderSize]...)
 	for ; n < len(offsets); n++ {
 		i, found := slices.BinarySearch(s.deltas, int32(offsets[n]-s.source.BaseOffset()))
@@ -85,13 +87,17 @@ func (s *Selector) Append(to []byte, offsets []protocol.Offset, maxBytes int) (_
 		if n > 0 && len(to)+len(record) > maxBytes {
 			break
 		}
-		to, count = append(to, record...), count+1
+		var one raw
+		body, _, _ := cutRecord(record) // NewSelector has read it.
+		rest, _ := one.parseHead(body)
+		to = append(appendHead(to, one.timestampDelta, int64(one.offsetDelta-shift), len(rest)), rest...)
+		count++
 	}
 	selected := Batch(to[begin:])
+	selected.Stamp(offsets[0], s.source.LeaderEpoch())
 	binary.BigEndian.PutUint32(selected[atLength:], uint32(len(selected)-Overhead))
 	binary.BigEndian.PutUint32(selected[atCount:], uint32(count))
-	// A client skips a batch whose offsets an earlier one has covered, and the next may be from the same source.
-	binary.BigEndian.PutUint32(selected[atLastOffsetDelta:], uint32(offsets[n-1]-s.source.BaseOffset()))
+	binary.BigEndian.PutUint32(selected[atLastOffsetDelta:], uint32(offsets[n-1]-offsets[0]))
 	selected.sign()
 	return to, n, nil
 }

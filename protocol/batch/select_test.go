@@ -27,11 +27,14 @@ func TestASelectionIsAValidBatchOfExactlyItsRecords(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			asked := []protocol.Offset{100, 107, 108, 149}
+			asked := []protocol.Offset{103, 107, 108, 149}
 			data, n, err := selector.Append([]byte("before"), asked, test.maxBytes)
 			selected, rest, _ := Split(data[len("before"):])
 			if err != nil || n != test.n || len(rest) > 0 || !selected.VerifyCRC() || selected.NextOffset() != asked[n-1]+1 {
 				t.Fatalf("%s, %+v: got %d offsets, %d more bytes and %v", codec, test, n, len(rest), err)
+			}
+			if selector.IsIndexed() && selected.BaseOffset() != asked[0] {
+				t.Errorf("%s, %+v: the batch begins at %d", codec, test, selected.BaseOffset())
 			}
 			var got []protocol.Offset
 			err = selected.Records(func(r Record) bool {
@@ -39,7 +42,7 @@ func TestASelectionIsAValidBatchOfExactlyItsRecords(t *testing.T) {
 				got = append(got, r.Offset)
 				return r.Timestamp == want.Timestamp && string(r.Value) == string(want.Value) && len(r.Headers) == 1
 			})
-			if want := []protocol.Offset{100, 108, 149}[:min(n, 3)]; err != nil || !slices.Equal(got, want) {
+			if want := []protocol.Offset{103, 108, 149}[:min(n, 3)]; err != nil || !slices.Equal(got, want) {
 				t.Errorf("%s, %+v: got %v and %v, want %v", codec, test, got, err, want)
 			}
 		}
