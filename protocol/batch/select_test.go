@@ -22,7 +22,7 @@ func TestASelectionIsAValidBatchOfExactlyItsRecords(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, test := range []struct{ memory, maxBytes, n int }{{1 << 20, 1 << 20, 4}, {1 << 20, 1, 1}, {500, 1 << 20, 4}} {
+		for _, test := range []struct{ memory, maxBytes, n int }{{1 << 20, 1 << 20, 4}, {1 << 20, 1, 2}, {500, 1 << 20, 4}} {
 			selector, err := NewSelector(stored, test.memory)
 			if err != nil {
 				t.Fatal(err)
@@ -42,7 +42,7 @@ func TestASelectionIsAValidBatchOfExactlyItsRecords(t *testing.T) {
 				got = append(got, r.Offset)
 				return r.Timestamp == want.Timestamp && string(r.Value) == string(want.Value) && len(r.Headers) == 1
 			})
-			if want := []protocol.Offset{103, 108, 149}[:min(n, 3)]; err != nil || !slices.Equal(got, want) {
+			if want := []protocol.Offset{103, 108, 149}[:n-1]; err != nil || !slices.Equal(got, want) {
 				t.Errorf("%s, %+v: got %v and %v, want %v", codec, test, got, err, want)
 			}
 		}

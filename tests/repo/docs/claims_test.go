@@ -90,7 +90,7 @@ func TestWhatDocumentsNameExists(t *testing.T) {
 	for _, match := range regexp.MustCompile("(?m)^\\| `([a-z_]+)\\.").FindAllStringSubmatch(settings, -1) {
 		sections[match[1]] = true
 	}
-	known, routes, makefile := metricsTable(t), sources(t, "actors/ops/admin"), read(t, "Makefile")
+	known, routes, makefile := metricsTable(t)+exporterRows(t), sources(t, "actors/ops/admin"), read(t, "Makefile")
 	for _, d := range documents(t) {
 		for _, match := range quoted.FindAllStringSubmatch(d.text, -1) {
 			name := match[1]

@@ -55,13 +55,16 @@ var exported = regexp.MustCompile(`"((?:kafka|chronik_queue)_[a-z_]+)",\s*"([^"]
 
 // The page of metrics also has those of topics and groups.
 func TestTheTableOfKafkaMetricsIsComplete(t *testing.T) {
+	page.Compare(t, root+"docs/reference/metrics.md", "kafka-metrics", "| metric | meaning |\n| --- | --- |\n"+exporterRows(t))
+}
+
+func exporterRows(t *testing.T) string {
 	var rows []string
 	for _, match := range exported.FindAllStringSubmatch(sources(t, "actors/ops/exporter"), -1) {
 		rows = append(rows, fmt.Sprintf("| `%s` | %s |\n", match[1], match[2]))
 	}
 	slices.Sort(rows)
-	page.Compare(t, root+"docs/reference/metrics.md", "kafka-metrics",
-		"| metric | meaning |\n| --- | --- |\n"+strings.Join(rows, ""))
+	return strings.Join(rows, "")
 }
 
 func metricsTable(t *testing.T) string {
