@@ -85,7 +85,8 @@ type WorkerOptions struct {
 	// and allow 2 to 10. If it is set and RetryPeriod is not, a job has one attempt for each delivery.
 	MaxDeliveries int
 	// DeadLetterTopic gets the records that are rejected or given up. It is created if necessary. The default
-	// is the topic that the group has, or else "dlq." and Name. By default, brokers require that prefix.
+	// is the topic that the group has, or else "dlq." and Name, with a hyphen for each character that a topic
+	// cannot have, and cut to 249 bytes. By default, brokers require that prefix.
 	DeadLetterTopic string
 	// AllowDropping lets a group work without a dead-letter topic, and so drop those records. Otherwise Await
 	// fails if the group cannot have one, as before Kafka 4.4. A topic that the group has already stays.

@@ -56,7 +56,7 @@ func (s *setup) describe(c *kit.Context, at string, of resource, then func(*kit.
 }
 
 // describeTopics reads the configs of the subscribed topics at a broker. It leaves out those that do not
-// exist, and unless the options declare queues, those that may not be described.
+// exist, and unless the options declare queues, those that may not be described. It asks no more for these.
 func (s *setup) describeTopics(c *kit.Context, at string,
 	then func(*kit.Context, map[string]configs, error),
 ) {
@@ -67,12 +67,18 @@ func (s *setup) describeTopics(c *kit.Context, at string,
 			then(c, topics, nil)
 			return
 		}
+		if s.denied[left[0]] {
+			describe(c, left[1:])
+			return
+		}
 		of := resource{kmsg.ConfigResourceTypeTopic, left[0]}
 		s.describe(c, at, of, func(c *kit.Context, found configs, err error) {
 			switch {
 			case err == nil:
 				topics[of.name] = found
-			case protocol.CodeOf(err) == protocol.UnknownTopicOrPartition, isDenied(err) && !s.options.Queue:
+			case isDenied(err) && !s.options.Queue:
+				s.denied[of.name] = true
+			case protocol.CodeOf(err) == protocol.UnknownTopicOrPartition:
 			default:
 				then(c, topics, fmt.Errorf("describe the configs of %s: %w", of.name, err))
 				return

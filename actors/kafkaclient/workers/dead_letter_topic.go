@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +21,12 @@ const (
 	// defaultPrefix is the default of the broker config with which names of dead-letter topics must begin.
 	defaultPrefix = "dlq."
 	// headerBytes is room for the headers that a broker adds to a record in the dead-letter topic.
-	headerBytes = 4 << 10
+	headerBytes  = 4 << 10
+	maxTopicName = 249
 )
+
+// illegalInTopics matches a character that the name of a topic must not have.
+var illegalInTopics = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
 
 // deadLetterSetup is the step of the setup that prepares the dead-letter topic. Brokers accept a group config
 // with a topic that they will not write to, and then finish no failed record. So the member checks their
@@ -36,13 +41,14 @@ type deadLetterSetup struct {
 }
 
 // deadLetterTopic returns the topic that the member prepares for a group with some configs, or "".
-// By default that is named after the group, unless an operator has chosen another or none.
+// By default that is named after the group, unless the group's configs already name a topic or none.
 func (o *Options) deadLetterTopic(current configs) string {
-	named, standard := current[kafkaconfig.ShareDeadLetters], defaultPrefix+o.Group
-	if o.DeadLetterTopic != "" || o.Preconfigured || o.AllowDropping || named.own && named.value != standard {
+	isChosen := current[kafkaconfig.ShareDeadLetters].own
+	if o.DeadLetterTopic != "" || o.Preconfigured || o.AllowDropping || isChosen {
 		return o.DeadLetterTopic
 	}
-	return standard
+	name := defaultPrefix + illegalInTopics.ReplaceAllString(o.Group, "-")
+	return name[:min(len(name), maxTopicName)]
 }
 
 // prepareDeadLetters checks or prepares the group's dead-letter topic, and goes on with the group.
@@ -116,6 +122,8 @@ func (d *deadLetterSetup) onTopicConfigs(c *kit.Context, found configs, err erro
 		d.createTopic(c)
 	case enabled.is("true"), missing && d.autoCreate, isDenied(err) && !d.managed:
 		d.configureGroup(c)
+	case missing && d.name == d.options.deadLetterTopic(nil): // The default has been deleted since its setup.
+		d.createTopic(c)
 	case missing:
 		d.refuse(c, protocol.Errorf(protocol.InvalidConfig, "the group's configs name it, but it does not exist"))
 	case err != nil:
@@ -130,18 +138,19 @@ func (d *deadLetterSetup) onTopicConfigs(c *kit.Context, found configs, err erro
 // createTopic creates a topic that takes the largest record of the subscribed ones, as far as they are known.
 func (d *deadLetterSetup) createTopic(c *kit.Context) {
 	values, maxBytes := map[string]string{kafkaconfig.DeadLettersEnabled: "true"}, 0
+	isQueue := d.options.Queue
 	for _, name := range d.options.Topics {
 		found, isKnown := d.topics[name]
 		if !isKnown {
 			found = configs{kafkaconfig.MaxMessageBytes: d.defaultMaxBytes}
 		}
 		size, _ := strconv.Atoi(found[kafkaconfig.MaxMessageBytes].value) // It is 0 if that is unknown too.
-		maxBytes = max(maxBytes, size)
+		maxBytes, isQueue = max(maxBytes, size), isQueue || found.isQueueOf(d.options.Group)
 	}
 	if maxBytes > 0 {
 		values[kafkaconfig.MaxMessageBytes] = strconv.Itoa(min(maxBytes, math.MaxInt32-headerBytes) + headerBytes)
 	}
-	if d.options.Queue { // A queue loses no job, so its dead letters stay until they are replayed or deleted.
+	if isQueue { // A queue loses no job, so its dead letters stay until they are replayed or deleted.
 		values[kafkaconfig.RetentionMillis], values[kafkaconfig.RetentionBytes] = "-1", "-1"
 	}
 	d.create(c, d.name, values, func(c *kit.Context, err error) {

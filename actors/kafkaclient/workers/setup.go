@@ -36,6 +36,7 @@ type setup struct {
 	current      configs            // of the group
 	wanted       map[string]string  // of the group
 	topics       map[string]configs // see describeTopics
+	denied       map[string]bool    // the topics that may not be described
 }
 
 func (s *setup) group() resource {
@@ -95,7 +96,7 @@ func (s *setup) onGroupConfigs(c *kit.Context, current configs, err error) {
 		s.fail(c, fmt.Errorf("describe the group's configs: %w", err))
 		return
 	}
-	s.current, s.wanted = current, s.options.wantedConfigs(current)
+	s.current, s.wanted, s.denied = current, s.options.wantedConfigs(current), make(map[string]bool)
 	s.describeTopics(c, kafkaclient.AnyBroker, func(c *kit.Context, topics map[string]configs, err error) {
 		if s.topics = topics; err != nil {
 			s.fail(c, err)

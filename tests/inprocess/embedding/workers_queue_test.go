@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/broker"
@@ -57,7 +58,8 @@ func TestWorkersThatWouldDropJobsNeedThePermission(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startCluster(t, 1)[0]
 		p.createTopic("jobs", 1)
-		for _, options := range []broker.WorkerOptions{{Name: "no topic name"}, {Preconfigured: true}} {
+		p.createTopic("dlq.others", 1, "errors.deadletterqueue.group.enable=false")
+		for _, options := range []broker.WorkerOptions{{Name: "others"}, {Preconfigured: true}} {
 			member := p.workersAsGiven(options, nil)
 			expectError(t, ask[broker.Ready](p, member, broker.Await{}).Err, "AllowDropping")
 			p.system.Root.Stop(member)
@@ -77,6 +79,49 @@ func TestTheDefaultKeepsTheDeadLetterTopicOfAGroup(t *testing.T) {
 		}
 		p.sendNumbers("jobs", 0, 1)
 		p.deadLetters().expectNumbers(t, 0, 1)
+	})
+}
+
+func TestAnOperatorsTopicWithTheDefaultNameGetsNoCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1)[0]
+		p.createTopic("jobs", 1)
+		p.createTopic("dlq.mailers", 1, "errors.deadletterqueue.group.enable=true")
+		p.configureMailers("errors.deadletterqueue.topic.name", "dlq.mailers")
+		p.sendNumbers("jobs", 0, 1)
+		p.workersAsGiven(broker.WorkerOptions{}, rejectJob)
+		var dead collector
+		p.group(broker.GroupOptions{Name: "audit", Topics: []string{"dlq.mailers"}}, dead.handle)
+		eventually(t, "there is a dead letter", func() bool { return len(dead.all()) == 1 })
+		if value := dead.all()[0].Value; len(value) > 0 {
+			t.Errorf("got a copy of the value %q", value)
+		}
+	})
+}
+
+func TestTheDefaultTopicFitsAnyGroupAndKeepsTheJobsOfAQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1)[0]
+		p.createTopic("jobs", 1, "queue.groups=billing/mail")
+		long := strings.Repeat("x", 247)
+		for group, topic := range map[string]string{"billing/mail": "dlq.billing-mail", long: "dlq." + long[:245]} {
+			for start := range 3 {
+				member := p.workersAsGiven(broker.WorkerOptions{Name: group}, nil)
+				must(t, ask[broker.Ready](p, member, broker.Await{}).Err)
+				must(t, ask[broker.Stopped](p, member, broker.Stop{}).Err)
+				described, err := p.admin().DescribeTopicConfigs(t.Context(), topic)
+				must(t, errors.Join(err, described[0].Err))
+				if isUnlimited := slices.ContainsFunc(described[0].Configs, func(c kadm.Config) bool {
+					return c.Key == "retention.ms" && c.MaybeValue() == "-1"
+				}); isUnlimited != (group != long) {
+					t.Errorf("the retention of %s is unlimited: %v", topic, isUnlimited)
+				}
+				if start == 1 { // The last start creates it again.
+					_, err = p.admin().DeleteTopic(t.Context(), topic)
+					must(t, err)
+				}
+			}
+		}
 	})
 }
 
