@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/internal/finished"
 	"github.com/chronik-go/chronik/internal/requests"
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol"
@@ -128,7 +129,11 @@ func (r *run) planGroup(name string, there, here kadm.OffsetResponses) groupPlan
 			default:
 				wanted.LeaderEpoch = -1 // The epochs of the source mean nothing in the new cluster.
 				if isShare {
-					wanted.Metadata = string(finishedIn(wanted).Within(wanted.At, int64(p.compared)))
+					ranges := finishedIn(wanted).Within(wanted.At, int64(p.compared)).List()
+					if now.At <= wanted.At { // Workers of the new cluster may have finished other jobs.
+						ranges = append(ranges, finishedIn(now).From(wanted.At).List()...)
+					}
+					wanted.Metadata = string(finished.Of(ranges...))
 				}
 				plan.commit.Add(wanted)
 				before[number], after[number] = append(before[number], wanted.At), []int64{wanted.At}

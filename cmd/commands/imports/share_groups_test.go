@@ -59,13 +59,23 @@ func TestShareGroupsKeepTheirFinishedRanges(t *testing.T) {
 	testMove(t, func(m move) {
 		m.from.create("jobs")
 		m.from.put("jobs", 0, "a=1", "b=2", "c=3", "d=4", "e=5")
-		for _, ranges := range [][]finished.Range{{{Start: 2, End: 3}}, {{Start: 2, End: 5}}, {{Start: 4, End: 5}}, nil} {
+		for _, round := range []struct {
+			side              side
+			start, first, end int64
+			want              string
+		}{
+			{m.from, 1, 2, 3, "1 [{2 3}]"},
+			{m.to, 1, 4, 5, "1 [{2 3} {4 5}]"}, // Workers of the new cluster have finished a job.
+			{m.from, 3, 0, 0, "3 [{4 5}]"},
+			{m.from, 0, 1, 2, "0 [{1 2}]"}, // The group was reset in the source.
+		} {
 			var plan groupPlan
-			plan.commit.Add(kadm.Offset{Topic: "jobs", At: 1, Metadata: string(finished.Of(ranges...))})
-			m.from.must(m.from.changeShareStarts(m.from.ctx, &group{Name: "workers"}, plan))
+			ranges := finished.Of(finished.Range{Start: round.first, End: round.end})
+			plan.commit.Add(kadm.Offset{Topic: "jobs", At: round.start, Metadata: string(ranges)})
+			round.side.must(round.side.changeShareStarts(round.side.ctx, &group{Name: "workers"}, plan))
 			m.imports(Command{})
 			got := offsetIn(m.to.shareStarts(m.to.ctx, "workers", requests.Known{}).Fetched, "jobs", 0)
-			m.equal(fmt.Sprint(got.At, finishedIn(got).List()), fmt.Sprint(1, ranges))
+			m.equal(fmt.Sprint(got.At, finishedIn(got).List()), round.want)
 		}
 	})
 }
