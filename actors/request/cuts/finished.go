@@ -15,10 +15,11 @@ func (g Group) hasFinished() bool {
 }
 
 // Fitted returns the cut with as many finished ranges as a cluster can store: what fits into MaxBytes, and
-// none until all brokers can read them. The partitions with the most ranges lose their last ones, and their
-// groups become Partial. Those jobs are delivered again, which is better than to have no cut.
+// none before its first queue, since it can go back to a release that does not read them. The partitions with
+// the most ranges lose their last ones, and their groups become Partial. Those jobs are delivered again,
+// which is better than to have no cut.
 func (c Cut) Fitted(current *image.Image) Cut {
-	if !current.Reads(image.QueueFormat) {
+	if current.Format() < image.QueueFormat {
 		return c.limited(0)
 	}
 	return c.fitted()

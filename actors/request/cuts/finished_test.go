@@ -43,7 +43,7 @@ func TestTheLargestGroupLosesRangesUntilACutFits(t *testing.T) {
 	}
 }
 
-func TestACutHasNoRangesUntilAllBrokersReadThem(t *testing.T) {
+func TestACutHasNoRangesBeforeTheFirstQueue(t *testing.T) {
 	if got := withRanges(3).Fitted(image.New()).Groups[0]; got.hasFinished() || !got.Partial {
 		t.Errorf("got %+v", got)
 	}

@@ -19,6 +19,13 @@ func (c *cluster) finish(topic string, start int64, ranges ...finished.Range) {
 	c.must(err, kerr.ErrorForCode(requests.CommitErrorCode(response)))
 }
 
+// useQueues raises the format of the metadata, after which backups have finished ranges.
+func (c *cluster) useQueues() {
+	c.t.Helper()
+	c.create("queue", 1, "queue.groups=others")
+	c.delete("queue")
+}
+
 func (c *cluster) hasFinished(want string) {
 	c.t.Helper()
 	known := requests.Known{}
@@ -33,6 +40,7 @@ func (c *cluster) hasFinished(want string) {
 func TestFinishedRangesComeBackWithTheirRecords(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 1)
+		c.useQueues()
 		c.create("jobs", 1)
 		c.write("jobs", 0, 0, 10)
 		until := pauseAround()
@@ -45,5 +53,20 @@ func TestFinishedRangesComeBackWithTheirRecords(t *testing.T) {
 			c.restoreTopic(flags, "jobs")
 			c.hasFinished(want)
 		}
+	})
+}
+
+// The previous release could not read such a backup.
+func TestABackupHasNoFinishedRangesBeforeTheFirstQueue(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1)
+		c.create("jobs", 1)
+		c.write("jobs", 0, 0, 10)
+		c.finish("jobs", 2, finished.Range{Start: 3, End: 5})
+		c.backup()
+		c.delete("jobs")
+		time.Sleep(time.Second)
+		c.restoreTopic(Restore{}, "jobs")
+		c.hasFinished("2 []")
 	})
 }

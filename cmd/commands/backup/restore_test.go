@@ -90,6 +90,7 @@ func (c *cluster) furnish() {
 	c.alter(kmsg.ConfigResourceTypeBroker, "", "message.max.bytes", "777777")
 	c.alter(kmsg.ConfigResourceTypeGroupConfig, "workers", "share.auto.offset.reset", "earliest")
 	c.alter(kmsg.ConfigResourceTypeClientMetrics, "all", "interval.ms", "123000")
+	c.useQueues()
 	c.finish("orders", 13, finished.Range{Start: 15, End: 17})
 }
 

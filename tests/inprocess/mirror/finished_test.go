@@ -60,9 +60,13 @@ func (c *cluster) expectFinished(start int64, want finished.Ranges) {
 	})
 }
 
-// pairWithJobs is pair with six records in orders.
+// useQueues raises the format of the metadata, after which cuts and drills have finished ranges.
+func (c *cluster) useQueues() { c.create("queue", 1, "queue.groups=others") }
+
+// pairWithJobs is pair with six records in orders, and a standby that stores finished ranges.
 func (w *world) pairWithJobs(flags ...string) (a, b *cluster) {
 	a, b = w.pair(flags...)
+	b.useQueues()
 	a.write("orders", "c", "d", "e", "f")
 	b.expect("orders", "0:a 1:b 2:c 3:d 4:e 5:f")
 	return a, b
@@ -213,10 +217,39 @@ func TestADiscardTakesBackFinishedRanges(t *testing.T) {
 	})
 }
 
+func TestADiscardKeepsTheFinishedRangesOfTheCut(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pairWithJobs()
+		a.finish(0, spans(1, 3))
+		b.expectFinished(0, spans(1, 3))
+		b.awaitCut()
+		a.kill()
+		b.mirror("failover m --consistent --drill --yes")
+		b.finish(0, spans(1, 6))
+		b.mirror("discard m --yes")
+		b.expectFinished(0, spans(1, 3))
+	})
+}
+
+// The previous release could not read such a cut or drill.
+func TestACutHasNoFinishedRangesBeforeTheFirstQueue(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		a.finish(0, spans(1, 2))
+		b.expectFinished(0, spans(1, 2))
+		b.awaitCut()
+		a.kill()
+		w.must(mentions(b.mirror("failover m --consistent --drill --yes"), "workers"))
+		w.must(mentions(b.mirror("discard m --yes"), "workers"))
+		b.expectFinished(0, "")
+	})
+}
+
 func TestMoreRangesThanOneWriteTakesAreCopied(t *testing.T) {
 	run(t, func(w *world) {
 		const offsets = 330_000
 		a, b := w.pair()
+		b.useQueues()
 		records := make([]*kgo.Record, offsets)
 		for i := range records {
 			records[i] = &kgo.Record{Topic: "orders"}

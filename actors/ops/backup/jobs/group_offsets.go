@@ -36,8 +36,9 @@ func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.M
 		return nil, false, nil // no group was ever used
 	}
 	c, shares := groupScan{Node: n, image: i, before: map[string]*manifest.Group{}}, map[string]bool{}
-	// A standby has read the ranges itself, and a node of the previous release could not read the backup.
-	if n.standby == nil && i.Reads(image.QueueFormat) {
+	// A standby has read the ranges itself. Until its first queue, a cluster can go back to the previous
+	// release, which could not read the backup.
+	if n.standby == nil && i.Format() >= image.QueueFormat {
 		c.known = requests.Known{}
 	}
 	for at := range before.Groups {

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
 	"github.com/chronik-go/chronik/actors/request/cuts"
+	"github.com/chronik-go/chronik/internal/finished"
 )
 
 // The offsets from before a drill are stored under a cuts.DrillKey for each topic that it has opened, and
@@ -46,16 +48,17 @@ func (w *change) storeOffsets(topics []*image.Topic, groups site.Groups) steps.S
 	return func(c *kit.Context, done steps.Done) {
 		isUnderWay, prepare := len(w.drilled()) > 0, steps.InOrder()
 		earlier, err := w.storedOffsets()
+		cut, _ := cuts.Decode(image.MirroredAccess(w.local.Image())[cuts.Key(w.mirror.Name)])
 		if !isUnderWay {
 			isInput := w.followers(topics)
 			prepare = steps.InOrder(syncer.ForgetDrill(w.local, w.mirror.Name),
-				w.store(inputs, syncer.OffsetsOf(groups, func(name string) bool { return isInput[name] })))
+				w.store(inputs, w.offsetsOf(groups, cut, func(name string) bool { return isInput[name] })))
 		} else if err != nil {
 			done(c, err)
 			return
 		}
 		store := func(c *kit.Context, topic *image.Topic, done steps.Done) {
-			offsets := syncer.OffsetsOf(groups, func(name string) bool { return name == topic.Name })
+			offsets := w.offsetsOf(groups, cut, func(name string) bool { return name == topic.Name })
 			if isUnderWay {
 				offsets = slices.Concat(
 					offsetsWhere(earlier, func(at cuts.Offset) bool { return at.Topic == topic.Name }),
@@ -65,6 +68,42 @@ func (w *change) storeOffsets(topics []*image.Topic, groups site.Groups) steps.S
 		}
 		steps.InOrder(prepare, steps.Each(topics, site.Parallel, store))(c, done)
 	}
+}
+
+// offsetsOf is syncer.OffsetsOf for topics that may be frozen. A frozen partition does not tell its finished
+// ranges, so they come from the cut to which its share groups have gone back. Without it they are Partial.
+func (w *change) offsetsOf(groups site.Groups, cut *cuts.Cut, isMeant func(topic string) bool) []cuts.Group {
+	all, current := syncer.OffsetsOf(groups, isMeant), w.local.Image()
+	for i := range all {
+		group := &all[i]
+		for j, at := range group.Offsets {
+			topic := current.Topic(at.Topic)
+			if !group.Share || topic == nil || !topic.Copy.IsFrozen() {
+				continue
+			}
+			ranges, isComplete := finished.Ranges(""), false
+			if cut != nil && cut.At == topic.Copy.CutAt {
+				ranges, isComplete = finishedAt(cut, group.Name, at)
+			}
+			group.Offsets[j].Finished, group.Partial = ranges, group.Partial || !isComplete
+		}
+	}
+	return all
+}
+
+// finishedAt returns the ranges that a cut has after the start offset of a share group.
+func finishedAt(cut *cuts.Cut, name []byte, start cuts.Offset) (ranges finished.Ranges, isComplete bool) {
+	for _, group := range cut.Groups {
+		if !bytes.Equal(group.Name, name) {
+			continue
+		}
+		for _, at := range group.Offsets {
+			if at.Topic == start.Topic && at.Partition == start.Partition {
+				return at.Finished.From(start.Offset), !group.Partial
+			}
+		}
+	}
+	return "", false
 }
 
 func (w *change) store(key string, groups []cuts.Group) steps.Step {
