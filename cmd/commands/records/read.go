@@ -140,11 +140,11 @@ func (r *Read) perform(s *session.Session, p readPlan) (err error) {
 		err = r.ranges(s, p.source, p.parts, p.from, p.to, p.out)
 	}
 	defer report(err == nil && !p.out.full())
+	if r.Follow && s.Interrupted(err) {
+		err = nil // Ctrl-C is the way to end it. If it has cut a write short, the flush repeats that error.
+	}
 	if unwritten := p.out.flush(); !errors.Is(err, unwritten) {
 		err = errors.Join(err, unwritten)
-	}
-	if r.Follow && s.Interrupted(err) {
-		err = nil // Ctrl-C is the way to end it
 	}
 	return errors.Join(err, p.out.decoder.finish(), p.out.evaluator.finish(), p.source.lost)
 }
