@@ -82,6 +82,9 @@ func (d *decodedFields) corrected(name string, stored serde.Field, json []byte) 
 		return nil, fmt.Errorf("%[1]s_decoded cannot be compared with the %[1]s (%[2]v): --%[1]s-subject encodes "+
 			"it, and --no-decode writes the stored bytes", name, err)
 	}
+	if json, err = restoreRounded(before, json); err != nil {
+		return nil, fmt.Errorf("%s_decoded was changed, and %v", name, err)
+	}
 	if bytes.Equal(before, json) {
 		return stored.Data, nil
 	}
