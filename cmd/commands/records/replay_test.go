@@ -60,6 +60,14 @@ func (sh *shell) must(err error) {
 
 // try runs a command line, and appends further arguments as they are.
 func (sh *shell) try(input, words string, more ...string) (string, error) {
+	var output strings.Builder
+	world := sh.world
+	world.Stdin, world.Stdout = strings.NewReader(input), &output
+	err := sh.tryIn(world, words, more...)
+	return output.String(), err
+}
+
+func (sh *shell) tryIn(world session.World, words string, more ...string) error {
 	var line struct {
 		Read  Read  `cmd:""`
 		Write Write `cmd:""`
@@ -68,11 +76,8 @@ func (sh *shell) try(input, words string, more ...string) (string, error) {
 	parsed, err := kong.Must(&line).Parse(append(strings.Fields(words), more...))
 	sh.must(err)
 	flags := parsed.Selected().Target.Addr().Interface().(interface{ Where() *session.Flags }).Where()
-	var output strings.Builder
-	world := sh.world
-	world.Stdin, world.Stdout, flags.Server = strings.NewReader(input), &output, sh.servers
-	err = session.Run(world, flags, func(s *session.Session) error { return parsed.Run(s) })
-	return output.String(), err
+	flags.Server = sh.servers
+	return session.Run(world, flags, func(s *session.Session) error { return parsed.Run(s) })
 }
 
 func (sh *shell) run(input, words string, more ...string) string {

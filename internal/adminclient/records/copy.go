@@ -74,6 +74,10 @@ func countPartitions(ctx context.Context, admin *kadm.Client, topic string) (int
 // becomeLike gives a new topic the configs of origin, the topic that its records were read from, and with
 // withPartitions its number of partitions. It only warns if the user sees no such topic in this cluster.
 func (t *target) becomeLike(s *ops.Session, origin string, withPartitions bool) error {
+	if origin == t.topic { // The records are older than this topic, so they come from another of its name.
+		t.warnOfDefaults(s, origin)
+		return nil
+	}
 	admin := kadm.NewClient(t.client)
 	count, err := countPartitions(s.Context, admin, origin)
 	if err != nil {
@@ -85,13 +89,17 @@ func (t *target) becomeLike(s *ops.Session, origin string, withPartitions bool) 
 	return t.addPartitionsOf(s, origin, count)
 }
 
+func (t *target) warnOfDefaults(s *ops.Session, origin string) {
+	s.Note("warning: topic %s has the default retention, because the configs of %s cannot be read",
+		show.Text(t.topic), show.Text(origin))
+}
+
 // inheritConfigs fails if the cluster refuses, since the topic could then drop records that origin keeps.
 func (t *target) inheritConfigs(s *ops.Session, origin string) error {
 	admin := kadm.NewClient(t.client)
 	original, configs := readConfigs(s.Context, admin, origin), maps.Clone(t.configs)
 	if len(original) == 0 {
-		s.Note("warning: topic %s has the default retention, because the configs of %s cannot be read",
-			show.Text(t.topic), show.Text(origin))
+		t.warnOfDefaults(s, origin)
 	}
 	var changes []kadm.AlterConfig
 	var words []string

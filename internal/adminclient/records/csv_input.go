@@ -33,6 +33,8 @@ type csvInput struct {
 	decoded decodedFields
 	note    func(format string, values ...any)
 
+	exportedBytes int // A row in a file of CSVOutput may be this much longer than other rows.
+
 	names  []string       // The names of the columns, or nil until they are known.
 	fields map[string]int // The index of the column for each of recordColumns that has one.
 
@@ -91,7 +93,9 @@ func (c *csvInput) readHeader() error {
 		}
 		columns[name] = i
 	}
-	c.fields = defaultFields(columns)
+	if c.fields = defaultFields(columns); c.has("encoding") {
+		c.rows.in.maxBytes += c.exportedBytes
+	}
 	for _, name := range decodedColumns {
 		if index, found := columns[name]; found && c.has("encoding") {
 			c.fields[name] = index

@@ -15,7 +15,8 @@ const (
 	likeItsKey   = -2 // The record goes where the topic has its key, or would put it.
 )
 
-// maxWrittenKeys bounds placement.written. Beyond it, records of a second topic need --by-key.
+// maxWrittenKeys bounds placement.written. Beyond it, the further keys of several topics must follow one
+// partitioner.
 const maxWrittenKeys = 1 << 20
 
 // placement chooses partitions so that the records of a key stay together. The number of a partition means
@@ -23,11 +24,11 @@ const maxWrittenKeys = 1 << 20
 // that fits:
 //
 //	if                                                        it goes to
-//	this write has its key from another topic                 the partition of that record
+//	this write has had its key                                the partition of that record
 //	the newest records of the target have its key             their partition
 //	the keys of the target plainly follow a partitioner       the partition that this chooses
 //	its topic has as many partitions as the target, or is     the partition that it names
-//	not in this cluster
+//	not in this cluster, or has the name of the target
 //	a partitioner fits, or the target surely lacks the key    the partition that this, or murmur2, chooses
 //
 // Otherwise it is refused. A record that names only a partition goes there.
@@ -37,16 +38,12 @@ type placement struct {
 	byKey     bool // The user has chosen --by-key, which is never refused.
 	mayDelete bool // The input may have tombstones.
 
-	written    map[uint64]writtenKey // It is indexed by the hash of the key.
+	written    map[uint64]int32 // It has the partition of each key, by its hash.
 	lastOrigin string
 	isMixed    bool          // The records are from more than one topic.
 	foreign    []partitioner // They explain the partitions of the records from unknown topics.
+	overflow   []partitioner // They explain the partitions of the keys that written has no room for.
 	noted      []string      // It has the formats that noteOnce has printed.
-}
-
-type writtenKey struct {
-	partition int32
-	origin    uint32 // It is a hash of the name of the topic.
 }
 
 func (p *placement) noteOnce(format string, values ...any) {
@@ -95,19 +92,21 @@ func (p *placement) choose(record *kgo.Record, origin string) (err error) {
 		}
 		return nil
 	}
-	hash, from := keys.hash(record.Key), uint32(keys.hash([]byte(origin)))
+	hash := keys.hash(record.Key)
 	earlier, isWritten := p.written[hash]
-	switch isFull := len(p.written) == maxWrittenKeys; {
+	// librdkafka sends an empty key to any partition, so the copy of one topic leaves it there.
+	isSpread := len(record.Key) == 0 && named >= 0 && !p.isMixed
+	switch {
 	case named == anyPartition:
 		record.Partition = int32(partitioners[0](record.Key, p.to.partitions))
 	case origin == "" && named >= 0:
-	case isWritten && (earlier.origin != from || named == likeItsKey):
-		record.Partition, from = earlier.partition, earlier.origin
-	case !isWritten && isFull && p.isMixed && !p.byKey:
-		return fmt.Errorf("the records of several topics have more than %s keys; give --by-key",
-			show.Count(maxWrittenKeys))
+	case isWritten && !isSpread:
+		record.Partition = earlier
 	default:
 		record.Partition, err = p.homeOf(record, hash, count)
+		if err == nil && !isSpread && len(p.written) == maxWrittenKeys {
+			err = p.checkOverflow(record, hash)
+		}
 	}
 	if origin != "" && named >= 0 && record.Partition != named && err == nil {
 		p.noteOnce("Note: records go to other partitions than they had, so that each key has one partition in "+
@@ -115,11 +114,29 @@ func (p *placement) choose(record *kgo.Record, origin string) (err error) {
 	}
 	if record.Value != nil && (isWritten || len(p.written) < maxWrittenKeys) {
 		if p.written == nil {
-			p.written = map[uint64]writtenKey{}
+			p.written = map[uint64]int32{}
 		}
-		p.written[hash] = writtenKey{record.Partition, from}
+		p.written[hash] = record.Partition
 	}
 	return err
+}
+
+// checkOverflow takes a placed record whose key cannot be noted. Such keys stay together as long as their
+// partitions depend on the key alone.
+func (p *placement) checkOverflow(record *kgo.Record, hash uint64) error {
+	if sample := p.to.keys.sampled; sample != nil {
+		if _, isKnown := sample.homes[hash]; isKnown {
+			return nil
+		}
+	}
+	if p.overflow == nil {
+		p.overflow = slices.Clone(partitioners)
+	}
+	if p.overflow = fitting(p.overflow, record, p.to.partitions); len(p.overflow) == 0 && p.isMixed {
+		return fmt.Errorf("the records of several topics have more than %s keys, which follow no single "+
+			"partitioner; give --by-key", show.Count(maxWrittenKeys))
+	}
+	return nil
 }
 
 // homeOf returns the partition for the key of a record whose topic has count partitions, or 0 if that is

@@ -132,7 +132,11 @@ func (s *Sink) Put(from *kgo.Record) error {
 }
 
 // Flush returns nil once the cluster has acknowledged all records for which Put has succeeded.
+// A feed calls it before it waits for more records.
 func (s *Sink) Flush() error {
+	if keys := s.preparer.to.keys; keys != nil {
+		keys.hasNewInput.Store(true)
+	}
 	if !s.producer.flush() {
 		return errStopped
 	}

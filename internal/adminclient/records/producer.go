@@ -167,6 +167,16 @@ func (p *producer) acknowledged() int64 {
 	return p.count
 }
 
+// skipOwn implements topicKeys.skipOwn. It skips nothing where another producer has written in between.
+func (p *producer) skipOwn(partition int32, from int64) int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if own := p.written[partition]; own != nil && own.First <= from && own.Records == own.Last-own.First+1 {
+		return max(from, own.Last+1)
+	}
+	return from
+}
+
 func (p *producer) sendAll(next func() (*kgo.Record, error)) error {
 	for {
 		record, err := next()

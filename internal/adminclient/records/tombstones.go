@@ -31,6 +31,7 @@ type keyIndex struct {
 	newest map[uint64]int32 // It has one more than the index of a key's last place, by the key's identity.
 	places []place
 	bytes  int
+	until  map[int32]int64 // It has the offset up to which each partition is indexed.
 
 	misfits    map[schema.Identifier]serde.Field // It has a key of each schema whose keys the encoder refuses.
 	unreadable bool                              // Some keys name a schema and are not decoded.
@@ -85,8 +86,8 @@ func (p *placement) appendTombstones(result []*kgo.Record, t tombstone) ([]*kgo.
 	if t.isCopy || len(places) == 0 && (t.isPinned || !isWritten) || len(p.written) == maxWrittenKeys {
 		places = addPlace(places, own)
 	}
-	if isWritten && !t.isCopy && (!t.isPinned || written.partition == t.Partition) {
-		places = addPlace(places, place{partition: written.partition, spelling: own.spelling})
+	if isWritten && !t.isCopy && (!t.isPinned || written == t.Partition) {
+		places = addPlace(places, place{partition: written, spelling: own.spelling})
 	}
 	for _, one := range places {
 		result = append(result, t.at(one))
@@ -113,13 +114,32 @@ func (t tombstone) at(where place) *kgo.Record {
 	return &record
 }
 
-func (k *topicKeys) index() (*keyIndex, error) {
-	if k.indexed != nil {
-		return k.indexed, nil
+// index returns the keys that the topic had when the latest input arrived. So it lists the offsets once for
+// all tombstones that have arrived together.
+func (k *topicKeys) index() (_ *keyIndex, err error) {
+	index, logs := k.indexed, k.logs
+	if k.hasNewInput.Swap(false) && k.scan != nil {
+		if logs, err = k.listLogs(); err != nil {
+			return nil, err
+		}
+	} else if index != nil {
+		return index, nil
 	}
-	index := &keyIndex{keys: k, newest: map[uint64]int32{}, misfits: map[schema.Identifier]serde.Field{}}
+	if index == nil {
+		index = &keyIndex{
+			keys: k, newest: map[uint64]int32{}, until: map[int32]int64{},
+			misfits: map[schema.Identifier]serde.Field{},
+		}
+	}
+	var unread []Range
+	for _, log := range logs {
+		log.From = k.skipOwn(log.Partition, max(log.From, index.until[log.Partition]))
+		if index.until[log.Partition] = log.Until; log.From < log.Until {
+			unread = append(unread, log)
+		}
+	}
 	var failed error
-	if err := k.read(k.logs, func(record *kgo.Record) bool {
+	if err := k.read(unread, func(record *kgo.Record) bool {
 		failed = index.add(record)
 		return failed == nil
 	}); err != nil || failed != nil {

@@ -7,8 +7,10 @@ import (
 	"hash/crc32"
 	"hash/fnv"
 	"hash/maphash"
+	"io"
 	"math"
 	"slices"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -78,6 +80,21 @@ type topicKeys struct {
 	origins map[string]int // It has the number of partitions of other topics, or 0 if that is unknown.
 	sampled *keySample
 	indexed *keyIndex
+
+	hasNewInput atomic.Bool // Input may have arrived since the offsets were listed.
+	// skipOwn returns the offset behind the records that this write has stored from an offset on.
+	skipOwn func(partition int32, from int64) int64
+}
+
+// watchedInput tells topicKeys when input arrives.
+type watchedInput struct {
+	io.Reader
+	keys *topicKeys
+}
+
+func (w watchedInput) Read(into []byte) (int, error) {
+	defer w.keys.hasNewInput.Store(true)
+	return w.Reader.Read(into)
 }
 
 // keySample describes the keys of the newest records of a topic.
@@ -96,24 +113,31 @@ func newTopicKeys(s *ops.Session, to *target, scan Scan, encoder *serde.Encoder)
 
 func (k *topicKeys) hash(key []byte) uint64 { return maphash.Bytes(k.seed, key) }
 
-// begin fixes the offsets that count. It must precede the first record that is produced.
-func (k *topicKeys) begin() error {
+// begin fixes the offsets of the sample. It must precede the first record that is produced.
+func (k *topicKeys) begin() (err error) {
 	if k.logs != nil || k.scan == nil {
 		return nil
 	}
+	k.hasNewInput.Store(false)
+	k.logs, err = k.listLogs()
+	return err
+}
+
+// listLogs returns the offsets of the partitions that have records.
+func (k *topicKeys) listLogs() ([]Range, error) {
 	admin := kadm.NewClient(k.to.client)
 	starts, err := admin.ListStartOffsets(k.session.Context, k.to.topic)
 	ends, endErr := admin.ListEndOffsets(k.session.Context, k.to.topic)
 	if err := errors.Join(err, endErr, starts.Error(), ends.Error()); err != nil {
-		return fmt.Errorf("the offsets of topic %q cannot be listed: %v", k.to.topic, err)
+		return nil, fmt.Errorf("the offsets of topic %q cannot be listed: %v", k.to.topic, err)
 	}
-	k.logs = []Range{}
+	logs := []Range{}
 	for number, end := range ends[k.to.topic] {
 		if start := starts[k.to.topic][number].Offset; start < end.Offset {
-			k.logs = append(k.logs, Range{number, start, end.Offset})
+			logs = append(logs, Range{number, start, end.Offset})
 		}
 	}
-	return nil
+	return logs, nil
 }
 
 // read scans ranges for the records that have a key and a value.
@@ -126,10 +150,11 @@ func (k *topicKeys) read(ranges []Range, each func(*kgo.Record) bool) error {
 	})
 }
 
-// partitionsOf returns the number of partitions of a topic, or 0 if the user sees none in this cluster.
+// partitionsOf returns the number of partitions of a topic, or 0 if the user sees none in this cluster. The
+// name of the target counts as unknown too, since a copy from another cluster often keeps its name.
 func (k *topicKeys) partitionsOf(origin string) (int, error) {
 	count, known := k.origins[origin]
-	if !known {
+	if !known && origin != k.to.topic {
 		var err error
 		if count, err = countPartitions(k.session.Context, kadm.NewClient(k.to.client), origin); err != nil {
 			return 0, err

@@ -76,6 +76,9 @@ func (w *Write) Result(s *ops.Session) (*Written, error) {
 	if err != nil {
 		return nil, err
 	}
+	if target.keys != nil {
+		target.keys.skipOwn = producer.skipOwn
+	}
 	if err := w.validate(s.Context, target); err != nil {
 		return producer.result(s, target), fmt.Errorf("%w (nothing was written)", err)
 	}
@@ -168,7 +171,16 @@ func (w *Write) parser(to *target, note func(string, ...any), borrow bool) parse
 	if w.Whole {
 		return w.wholeFile(to)
 	}
-	in := newInput(w.Input, escapeFactor*to.maxPlainBytes())
+	source := w.Input
+	if _, isFile := source.(io.Seeker); !isFile && to.keys != nil {
+		source = watchedInput{source, to.keys}
+	}
+	// An exported record may have been compressed. At that size, only the usual escapes are allowed for.
+	in := newInput(source, escapeFactor*to.maxMessageBytes)
+	exportedBytes := max(0, 2*to.maxPlainBytes()-in.maxBytes)
+	if w.CSV == nil {
+		in.maxBytes += exportedBytes
+	}
 	in.textOnly, in.splitCR = w.JSON || w.CSV != nil || w.Encoders.Value != nil, w.CSV != nil
 	if !w.isStructured() {
 		in.maxBytes = to.maxPlainBytes()
@@ -184,7 +196,9 @@ func (w *Write) parser(to *target, note func(string, ...any), borrow bool) parse
 	switch {
 	case w.CSV != nil:
 		rows := csvRows{in: in, separator: w.CSV.Separator}
-		return (&csvInput{CSV: w.CSV, rows: rows, json: json, note: note, decoded: decoded}).next
+		return (&csvInput{
+			CSV: w.CSV, rows: rows, json: json, note: note, decoded: decoded, exportedBytes: exportedBytes,
+		}).next
 	case w.JSON:
 		return (&jsonInput{in: in, decoded: decoded, decoder: json}).next
 	}
