@@ -11,7 +11,7 @@ import (
 var helpSections = []struct{ title, commands string }{
 	{"Run a node", "start init dev config"},
 	{"Topics and records", "topic read write copy schema"},
-	{"Applications", "group transaction client"},
+	{"Applications", "group queue transaction client"},
 	{"Access", "user acl role quota cert"},
 	{"Cluster", "cluster disk storage recover kubernetes"},
 	{"Copies of data", "backup restore mirror import"},

@@ -43,6 +43,7 @@ var examples = map[string][]string{
 		"group show billing",
 		"group seek billing --to 2h --topic orders",
 	},
+	"queue": {"queue create jobs --group workers --ordered", "queue show", "queue replay jobs"},
 	"transaction": {
 		"transaction list",
 		"transaction show job-7",

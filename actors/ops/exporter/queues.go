@@ -18,7 +18,8 @@ type queueLine struct {
 // the leaders of that topic export them, with its name and its partitions.
 func (p *Page) writeQueues(t *text, i *image.Image) {
 	lines, dead := p.queueLines(i)
-	t.family("chronik_queue_jobs", "Jobs of a queue that are ready, running, waiting, dead or unread.")
+	t.family("chronik_queue_jobs",
+		"Jobs that are ready, running, waiting or unread; dead ones by dead-letter topic.")
 	count := func(l *queueLine, state string, jobs int64) {
 		l.begin(t)
 		t.label("state", state)

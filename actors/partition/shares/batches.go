@@ -2,45 +2,33 @@ package shares
 
 import (
 	"math"
-
-	"github.com/google/btree"
+	"slices"
+	"sort"
 
 	"github.com/chronik-go/chronik/protocol"
 )
 
 // batchSet holds the batches of one group, and coalesces neighbours that have the same state and delivery
-// count. It is a tree, because a job that is scheduled far ahead holds the start offset, and the jobs after
-// it can leave hundreds of thousands of batches. The zero value is empty.
+// count. A job that is scheduled far ahead holds the start offset, and the jobs after it can leave hundreds
+// of thousands of batches. So they are kept in chunks, of which a change moves only one. A B-tree would take
+// twice the memory, since ascending inserts leave its nodes half empty. The zero value is empty.
 type batchSet struct {
-	tree     *btree.BTreeG[Batch] // by First; nil while it is empty, so that an idle group holds no memory
-	complete int64                // see State.Complete
+	chunks   [][]Batch // ascending; none is empty
+	count    int
+	complete int64 // see State.Complete
 }
 
-// noFreeList makes all trees leave their unused nodes to the garbage collector.
-var noFreeList = btree.NewFreeListG[Batch](0)
-
-func (s *batchSet) len() int {
-	if s.tree == nil {
-		return 0
-	}
-	return s.tree.Len()
-}
+const maxChunk = 256
 
 // list returns the batches in ascending order, or nil.
-func (s *batchSet) list() (batches []Batch) {
-	if s.tree != nil {
-		batches = make([]Batch, 0, s.tree.Len())
-		s.tree.Ascend(func(b Batch) bool { batches = append(batches, b); return true })
-	}
-	return batches
-}
+func (s *batchSet) list() []Batch { return slices.Concat(s.chunks...) }
 
-// clone returns a copy that shares the nodes until one of the two sets changes them.
 func (s *batchSet) clone() batchSet {
-	if s.tree == nil {
-		return batchSet{}
+	same := batchSet{count: s.count, complete: s.complete}
+	for _, chunk := range s.chunks {
+		same.chunks = append(same.chunks, slices.Clone(chunk))
 	}
-	return batchSet{s.tree.Clone(), s.complete}
+	return same
 }
 
 // set overwrites the offsets of a batch.
@@ -69,31 +57,53 @@ func (s *batchSet) clear(first, last protocol.Offset) {
 			s.insert(Batch{b.First, first - 1, b.State, b.Deliveries})
 		}
 	}
-	if s.len() == 0 {
-		s.tree = nil
-	}
 }
 
-// upTo returns the last batch that begins at an offset or before it.
-func (s *batchSet) upTo(offset protocol.Offset) (last Batch, found bool) {
-	if s.tree != nil {
-		s.tree.DescendLessOrEqual(Batch{First: offset}, func(b Batch) bool { last, found = b, true; return false })
+// find returns the place of the last batch that begins at an offset or before it. If there is none, that is
+// index -1 of chunk 0.
+func (s *batchSet) find(offset protocol.Offset) (chunk, index int) {
+	chunk = sort.Search(len(s.chunks), func(i int) bool { return s.chunks[i][0].First > offset }) - 1
+	if chunk < 0 {
+		return 0, -1
 	}
-	return last, found
+	batches := s.chunks[chunk]
+	return chunk, sort.Search(len(batches), func(i int) bool { return batches[i].First > offset }) - 1
+}
+
+// upTo returns the batch that find names.
+func (s *batchSet) upTo(offset protocol.Offset) (last Batch, found bool) {
+	if chunk, index := s.find(offset); index >= 0 {
+		return s.chunks[chunk][index], true
+	}
+	return Batch{}, false
 }
 
 func (s *batchSet) insert(b Batch) {
-	const degree = 16
-	if s.tree == nil {
-		s.tree = btree.NewWithFreeListG(degree, func(a, b Batch) bool { return a.First < b.First }, noFreeList)
+	s.count, s.complete = s.count+1, s.complete+b.complete()
+	at, index := s.find(b.First)
+	if s.chunks == nil {
+		s.chunks = [][]Batch{nil}
 	}
-	s.tree.ReplaceOrInsert(b)
-	s.complete += b.complete()
+	chunk := slices.Insert(s.chunks[at], index+1, b)
+	if s.chunks[at] = chunk; len(chunk) >= maxChunk {
+		low, high := slices.Clone(chunk[:maxChunk/2]), slices.Clone(chunk[maxChunk/2:])
+		s.chunks = slices.Replace(s.chunks, at, at+1, low, high)
+	}
 }
 
 func (s *batchSet) remove(b Batch) {
-	s.tree.Delete(b)
-	s.complete -= b.complete()
+	s.count, s.complete = s.count-1, s.complete-b.complete()
+	at, index := s.find(b.First)
+	switch chunk := slices.Delete(s.chunks[at], index, index+1); {
+	case s.count == 0:
+		s.chunks = nil // An idle group holds no memory.
+	case len(chunk) == 0:
+		s.chunks = slices.Delete(s.chunks, at, at+1)
+	case cap(chunk) > 4*len(chunk):
+		s.chunks[at] = slices.Clone(chunk)
+	default:
+		s.chunks[at] = chunk
+	}
 }
 
 // validBatches reports whether batches are valid for a State with the given start offset.

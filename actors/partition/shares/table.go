@@ -57,12 +57,12 @@ func (t *Table) Progress(name string) (Progress, bool) {
 
 // Bytes returns the memory of the state of a group, or 0 if it has none.
 func (t *Table) Bytes(name string) int64 {
-	const batchBytes = 48 // The nodes of the tree are about half full.
+	const batchBytes = 32 // with the spare room in the chunks
 	g := t.groups[name]
 	if g == nil {
 		return 0
 	}
-	return int64(capacity.ShareStateBytes + len(name) + g.batches.len()*batchBytes)
+	return int64(capacity.ShareStateBytes + len(name) + g.batches.count*batchBytes)
 }
 
 // Groups returns the names of the groups, in no particular order.

@@ -295,3 +295,18 @@ func FuzzDecodeTable(f *testing.F) {
 		}
 	})
 }
+
+func TestScatteredBatchesCoalesceAcrossChunks(t *testing.T) {
+	const count = 10 * maxChunk
+	var s batchSet
+	order := rand.New(rand.NewPCG(1, 1)).Perm(count)
+	for i, at := range order {
+		s.set(Batch{First: protocol.Offset(at), Last: protocol.Offset(at), State: Acknowledged})
+		if all := s.list(); len(all) != s.count || !validBatches(all, 0) || (&State{Batches: all}).Complete() != int64(i+1) {
+			t.Fatalf("after %d offsets: got %v", i+1, all)
+		}
+	}
+	if got := s.list(); !slices.Equal(got, []Batch{{Last: count - 1, State: Acknowledged}}) {
+		t.Fatalf("got %v", got)
+	}
+}

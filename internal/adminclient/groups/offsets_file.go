@@ -59,13 +59,11 @@ func parseShownGroups(text []byte) (saved []savedOffset, err error) {
 	}
 	for _, g := range groups {
 		for _, p := range g.Positions {
-			switch {
-			case p == nil || p.Topic == "" || valueOr(p.Offset, 0) < 0:
+			if p == nil || p.Topic == "" || valueOr(p.Offset, 0) < 0 {
 				return nil, errors.New("a partition has no topic, or a negative position")
-			case p.Offset != nil:
-				offset := kadm.Offset{Topic: p.Topic, Partition: p.Partition, At: *p.Offset}
-				saved = append(saved, savedOffset{g.Name, offset})
 			}
+			offset := kadm.Offset{Topic: p.Topic, Partition: p.Partition, At: valueOr(p.Offset, -1)}
+			saved = append(saved, savedOffset{g.Name, offset})
 		}
 	}
 	return saved, nil
@@ -96,7 +94,8 @@ func parseOffsetLines(text []byte) (saved []savedOffset, err error) {
 	return saved, nil
 }
 
-// checkSaved refuses offsets of a file that the selected topics never had, and warns of deleted ones.
+// checkSaved refuses offsets of a file that the selected topics never had, and warns of deleted ones. A
+// partition that had no position when the file was saved, and has one now, gets its log start.
 func (c *cluster) checkSaved(saved kadm.OffsetResponses, partitions []*Position) error {
 	for _, one := range saved.Sorted() {
 		if logs, isSelected := c.logs[one.Topic]; isSelected && logs.partitions[one.Partition] == nil {
@@ -105,6 +104,12 @@ func (c *cluster) checkSaved(saved kadm.OffsetResponses, partitions []*Position)
 	}
 	for _, p := range partitions {
 		switch one, has := saved.Lookup(p.Topic, p.Partition); {
+		case has && one.At < 0 && p.Offset == nil:
+		case has && one.At < 0:
+			c.note("the file has no position in partition %d of %s, so it goes back to the first record",
+				p.Partition, show.Text(p.Topic))
+			one.At = *p.Start
+			saved.Add(one)
 		case has && one.At > *p.End:
 			return fmt.Errorf("offset %d is past the end of partition %d of %s, which is %d; is the file from "+
 				"another cluster?", one.At, p.Partition, show.Text(p.Topic), *p.End)

@@ -2,11 +2,13 @@ package queues
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -74,7 +76,11 @@ func (c *cluster) describeAll(resources ...resource) (map[string]described, erro
 		for _, config := range answer.Configs {
 			values[config.Name] = *cmp.Or(config.Value, new(""))
 		}
-		all[r.name] = described{values, r.failed(ops.ErrorOf(answer.ErrorCode, answer.ErrorMessage))}
+		err := ops.ErrorOf(answer.ErrorCode, answer.ErrorMessage)
+		if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.GroupAuthorizationFailed) {
+			err = fmt.Errorf("the command needs the permission describe-configs: %w", err)
+		}
+		all[r.name] = described{values, r.failed(err)}
 	}
 	return all, nil
 }
@@ -98,6 +104,14 @@ func (c *cluster) alter(r resource, values map[string]string, validateOnly bool)
 		return r.failed(cmp.Or(err, ops.ErrNoAnswer))
 	}
 	return r.failed(ops.ErrorOf(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage))
+}
+
+// explainMissing replaces the error of a dead-letter topic that does not exist.
+func explainMissing(letters string, err error) error {
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return fmt.Errorf("the dead-letter topic %s does not exist; queue create makes it again", letters)
+	}
+	return err
 }
 
 // logRanges returns the start and the end offsets of all partitions of a topic.

@@ -62,6 +62,9 @@ func (q *Replay) Run(s *ops.Session) error {
 		err = fmt.Errorf("%s in %s cannot be replayed, without the content of a job or too large for the queue",
 			show.Counted(r.Kept, "letter", "letters"), r.DeadLetters)
 	}
+	if s.Context.Err() != nil {
+		s.Note("The replay was interrupted; repeat it for the other letters.")
+	}
 	if s.JSON {
 		return errors.Join(s.Value(r), err)
 	}
@@ -92,7 +95,7 @@ func (q *Replay) prepare(s *ops.Session) (*replay, error) {
 	}
 	ofLetters, err := c.describe(topic(letters))
 	if err != nil {
-		return nil, err
+		return nil, explainMissing(letters, err)
 	}
 	if !slices.Contains(kafkaconfig.Elements(ofLetters[kafkaconfig.CleanupPolicy]), kafkaconfig.PolicyDelete) {
 		return nil, topic(letters).failed(errors.New("replayed letters cannot be deleted under its cleanup.policy"))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -80,6 +81,14 @@ func (q *Show) Run(s *ops.Session) error {
 	}
 	problems = append(problems, table.End())
 	for _, one := range queues {
+		sharesLetters := func(other Queue) bool {
+			return other.DeadLetters == one.DeadLetters && other.Rules != one.Rules
+		}
+		isShared := slices.ContainsFunc(queues, sharesLetters) || !strings.Contains(one.DeadLetters, one.Topic)
+		if one.Dead != nil && *one.Dead > 0 && isShared {
+			s.Note("Note: the dead jobs of %s are all records of %s, which other queues may share.", one.Topic,
+				one.DeadLetters)
+		}
 		if one.Unread != nil && *one.Unread > 0 {
 			s.Note("Note: up to %s more jobs of %s follow those that are counted for %s.", show.Count(*one.Unread),
 				one.Topic, one.Group)
@@ -204,7 +213,7 @@ func (c *cluster) countDead(q *Queue) error {
 	}
 	starts, ends, err := c.logRanges(q.DeadLetters)
 	if err != nil {
-		return err
+		return explainMissing(q.DeadLetters, err)
 	}
 	q.Dead = new(int64)
 	for index, end := range ends {

@@ -177,7 +177,9 @@ func (m *model) finish() {
 	refused := m.random.IntN(5) == 0
 	for _, r := range m.records {
 		if r.write == write.Number {
-			if r.write = 0; refused {
+			if r.write = 0; refused && r.previous == shares.Archiving {
+				r.write = m.w.write
+			} else if refused {
 				r.state = r.previous
 			}
 		}

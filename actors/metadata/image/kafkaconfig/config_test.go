@@ -57,7 +57,7 @@ var kafkaTopicConfigs = map[string]struct {
 
 func TestTopicConfigsAreThoseOfKafka(t *testing.T) {
 	own := []string{RemoteBackup, RemoteRestored, RestorePending, RegistryAccept, DeletionProtection, ProtectionKept, DefaultReplication, LeaderRacks, "internal.copy"}
-	for _, d := range schemaDefinitions() {
+	for _, d := range slices.Concat(schemaDefinitions(), queueDefinitions()) {
 		own = append(own, d.Name)
 	}
 	all := slices.DeleteFunc(slices.Clone(Topic.All()), func(d *Definition) bool { return d.Hidden && slices.Contains(own, d.Name) })
