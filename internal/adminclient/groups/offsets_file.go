@@ -118,5 +118,6 @@ func (c *cluster) checkSaved(saved kadm.OffsetResponses, partitions []*Position)
 				p.Partition, show.Text(p.Topic), *p.Start, one.At)
 		}
 	}
+	saved.KeepFunc(func(one kadm.OffsetResponse) bool { return one.At >= 0 })
 	return nil
 }

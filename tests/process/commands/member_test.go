@@ -83,6 +83,8 @@ func TestOffsetsAreSavedRestoredAndDeleted(t *testing.T) {
 	want("saved", "saved-b", 2, 0)
 	seek("saved-new", saved).succeeds(t)
 	want("saved-new", "saved-b", 2, 3)
+	seek("saved-new", `[{"name": "g", "partitions": [{"topic": "saved-b", "partition": 1, "position": null}]}]`).succeeds(t)
+	want("saved-new", "saved-b", 2, 0)
 	seek("saved", "other,saved-a,0,1\nsaved,saved-a,0,4\n").succeeds(t)
 	want("saved", "saved-a", 4, 3)
 	seek("saved", "saved-a,0,6").fails(t, 1, "past the end")
