@@ -24,6 +24,10 @@ type Fate struct {
 type Delivery struct {
 	Count int32
 	At    int64
+	// Worker names the client, or is empty. An acknowledgement names no delivery. So if a client has lost its
+	// lock and has already prefetched the job again, its release ends that later delivery, which it has yet to
+	// hand out. The backoff is therefore checked only if the job goes to another client.
+	Worker string
 	// Accepted is when a worker sent an Accept, whatever became of it. Released is when it sent a Release
 	// that the broker has confirmed.
 	Accepted, Released int64
@@ -62,7 +66,8 @@ func Check(fates []*Fate, isOrdered bool, backoff time.Duration) (broken []strin
 			}
 			for _, before := range f.Deliveries {
 				wait := backoff.Milliseconds() << (before.Count - 1)
-				if before.Released != 0 && d.Count == before.Count+1 && d.At < before.Released+wait {
+				isNext := d.Count == before.Count+1 && (d.Worker == "" || d.Worker != before.Worker)
+				if before.Released != 0 && isNext && d.At < before.Released+wait {
 					report("no backoff: %+v", *f)
 				}
 			}

@@ -148,7 +148,8 @@ func (r *run) work(p *chroniktest.Process) error {
 			for i, record := range records {
 				f := r.fateOf(record)
 				positions[i] = len(f.Deliveries)
-				f.Deliveries = append(f.Deliveries, queuemodel.Delivery{Count: record.DeliveryCount(), At: now()})
+				f.Deliveries = append(f.Deliveries,
+					queuemodel.Delivery{Count: record.DeliveryCount(), At: now(), Worker: fmt.Sprintf("%p", client)})
 			}
 		})
 		for i, record := range records {
