@@ -254,7 +254,6 @@ func TestMistakesAreRefusedAndChangeNothing(t *testing.T) {
 			"queue create mails --group workers --dead-letters dlq.mails": "for all its queues",
 			"queue show dlq.jobs":                                         "there is no queue",
 			"queue replay mails":                                          "there is no queue",
-			"topic set dlq.jobs queue.ordered=true":                       "needs queue.groups",
 		} {
 			s.refuses(line, cause)
 		}

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/chronik-go/chronik/protocol"
 )
 
 // Names of the topic configs that make a topic a work queue. Apache Kafka has none of them, so they are
@@ -50,17 +48,6 @@ func QueueOf(configs map[string]string) *Queue {
 	}
 }
 
-// validateQueue refuses a new config of a queue for a topic that is none, where it would have no effect.
-func validateQueue(configs, has map[string]string) error {
-	for _, name := range []string{QueueOrdered, QueueBackoff, QueueMaxBackoff, QueueMaxDelay} {
-		if configs[name] != has[name] && configs[name] != "" && !IsQueue(configs) {
-			return protocol.Errorf(protocol.InvalidConfig, "%s needs %s, the share groups that work on the queue.",
-				name, QueueGroups)
-		}
-	}
-	return nil
-}
-
 func queueDefinitions() []Definition {
 	wait := func(name string, standard time.Duration, doc string) Definition {
 		return Definition{
@@ -75,10 +62,10 @@ func queueDefinitions() []Definition {
 		},
 		{
 			Name: QueueOrdered, Type: Boolean, Default: "false", Hidden: true,
-			Doc: "Whether a job waits until the earlier jobs of its key are finished.",
+			Doc: "In a queue, whether a job waits until the earlier jobs of its key are finished.",
 		},
 		wait(QueueBackoff, time.Second, "Wait before the second delivery of a job. It doubles with each delivery."),
-		wait(QueueMaxBackoff, 5*time.Minute, "Limit of that doubling."),
+		wait(QueueMaxBackoff, 5*time.Minute, "Longest wait between two deliveries of a job."),
 		wait(QueueMaxDelay, 7*24*time.Hour, "How far ahead a job may be scheduled."),
 	}
 }

@@ -1,7 +1,6 @@
 package kafkaconfig
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,7 +30,7 @@ func ValidateTopic(configs, has map[string]string, broker Layers) error {
 		return protocol.Errorf(protocol.InvalidConfig, "conflict topic config setting %s (%d) > %s (%d)",
 			MinCompactionLag, least, MaxCompactionLag, most)
 	}
-	return cmp.Or(validateQueue(configs, has), broker.validateTiered(has))
+	return broker.validateTiered(has)
 }
 
 // changed returns the names of the configs that are new or get another value, in order.
