@@ -53,7 +53,7 @@ type Seek struct {
 	Group string   `arg:"" help:"Group to move. With --topic or --file it may be a new one."`
 	To    Place    `name:"to" xor:"place" required:"" placeholder:"PLACE" help:"start, end, an offset, +100 or -100 offsets from where it is, or the first record from a time on: 2h (ago), 2026-12-24 or 2026-12-24T10:30."`
 	Like  string   `name:"like" xor:"place" required:"" placeholder:"GROUP" help:"Copy the offsets of this group."`
-	File  string   `name:"file" aliases:"from-file,to-file" xor:"place" required:"" placeholder:"FILE" help:"Take the offsets from what group show --json has printed, or from lines of TOPIC,PARTITION,OFFSET; - is standard input."`
+	File  string   `name:"file" aliases:"from-file,to-file" xor:"place" placeholder:"FILE" help:"Take the offsets from what group show --json has printed, or from lines of TOPIC,PARTITION,OFFSET; - is standard input."`
 	Topic []string `name:"topic" short:"t" sep:"none" placeholder:"TOPIC[:PARTITIONS]" help:"Only in this topic, such as orders or orders:0-3,7; may be repeated (default all topics of the group)."`
 	Yes   bool     `name:"yes" short:"y" help:"Move it without a question."`
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/chronik-go/chronik/tests/harness/authority"
 )
@@ -68,8 +69,9 @@ func playTopics(s *scenario) {
 	s.run("topic create scratch remote.backup.enable=false") // So the reports of backups have an uncovered topic.
 	s.run("write scratch", "one")
 	s.run("topic set orders retention.ms=8d --partitions 3 --json")
+	yesterday := time.Now().Add(-24 * time.Hour).Format(time.RFC3339) // write refuses a record that has expired.
 	s.run("write orders --json",
-		`{"partition":0,"key":"a","value":"text","time":"2020-01-02T03:04:05.000Z","headers":[{"key":"from","value":"shop"}]}`,
+		`{"partition":0,"key":"a","value":"text","time":"`+yesterday+`","headers":[{"key":"from","value":"shop"}]}`,
 		`{"partition":0,"key_base64":"/w==","value_base64":"/w==","headers":[{"key_base64":"/w==","value_base64":"/w=="}]}`,
 		`{"partition":0,"key":"a","value":null}`, `{"partition":1,"value":"b"}`, `{"partition":2,"value":"c"}`)
 	s.run("write archive", "one", "two")
