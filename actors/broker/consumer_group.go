@@ -3,7 +3,6 @@ package broker
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
@@ -12,13 +11,14 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kafkaclient/consumer"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
-var nameCharacters = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
+var nameCharacters = lazy.Regexp(`^[a-zA-Z0-9._-]+$`)
 
 // isTopicName reports whether Kafka allows a name for a topic or an instance id. The length is not part of
 // the expression, where it would cost every program 3,000 allocations at its start.
-func isTopicName(name string) bool { return len(name) <= 249 && nameCharacters.MatchString(name) }
+func isTopicName(name string) bool { return len(name) <= 249 && nameCharacters().MatchString(name) }
 
 // GroupOptions configures a member of a consumer group. Name, Topics and Child are required.
 type GroupOptions struct {

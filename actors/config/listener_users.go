@@ -4,13 +4,14 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // severalUsers matches an entry that can also be read as a list.
-var severalUsers = regexp.MustCompile(`:.*,.+:`)
+var severalUsers = lazy.Regexp(`:.*,.+:`)
 
 // Passwords returns the passwords in Users by the names of the users. Its errors contain neither.
 func (l *Listener) Passwords() (map[string]string, error) {
@@ -21,7 +22,7 @@ func (l *Listener) Passwords() (map[string]string, error) {
 		return nil, errors.New("is not a line of CSV; put quotes around an entry that has a comma or a quote")
 	}
 	entries := slices.Concat(lines...)
-	if len(entries) == 1 && severalUsers.MatchString(entries[0]) {
+	if len(entries) == 1 && severalUsers().MatchString(entries[0]) {
 		return nil, errors.New("has quotes around the whole list; remove them, or, if it is one user, " +
 			"put a comma after the closing quote")
 	}

@@ -3,12 +3,13 @@ package config
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // Size is a number of bytes, or Unlimited.
@@ -21,7 +22,7 @@ const unlimitedWord = "unlimited"
 
 // sizeForm matches a number, which may have spaces between thousands as the commands print it, and a unit.
 // It leaves out what humanize.ParseBytes would misread: 1,5GiB as 15GiB, and Java's 64M as 64 million.
-var sizeForm = regexp.MustCompile(
+var sizeForm = lazy.Regexp(
 	`(?i)^\+?(\d{1,3}(?:\p{Zs}\d{3})+|[\d_.]+(e[+-]?\d+)?)[\s\p{Zs}]*((?:[KMGT]i?)?B)?$`)
 
 // ParseSize parses a size such as "1048576", "64MiB", "1.5GiB" or "10MB". For "unlimited" and "-1" it
@@ -31,7 +32,7 @@ func ParseSize(text string) (Size, error) {
 	if strings.EqualFold(text, unlimitedWord) || text == "-1" {
 		return Unlimited, nil
 	}
-	if parts := sizeForm.FindStringSubmatch(text); parts != nil {
+	if parts := sizeForm().FindStringSubmatch(text); parts != nil {
 		number, exponent, unit := strings.ReplaceAll(parts[1], "_", ""), parts[2], parts[3]
 		if value, err := strconv.ParseFloat(number, 64); err == nil && exponent != "" {
 			number = strconv.FormatFloat(value, 'f', -1, 64)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/persistence"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // WithID returns a provider for the one history that is called id. It ignores the names that its methods get,
@@ -95,27 +97,27 @@ const counter = `\$[1-9a-zA-Z~+][0-9a-zA-Z~+]{0,7}`
 var (
 	// managedPart matches the counters of actors that the program does not name: those that the activators of
 	// protoactor-go spawn, such as grains, and the workers of broker.Workers.
-	managedPart = regexp.MustCompile(`^(?:partition-)?activator/.*(` + counter + `)(?:/|$)` +
+	managedPart = lazy.Regexp(`^(?:partition-)?activator/.*(` + counter + `)(?:/|$)` +
 		`|/group/member/(worker-[0-9]+)/actor(?:/|$)`)
 	// spawnedPart matches a name from Spawn.
-	spawnedPart = regexp.MustCompile(`(?:^|/)(` + counter + `)(?:/|$)`)
+	spawnedPart = lazy.Regexp(`(?:^|/)(` + counter + `)(?:/|$)`)
 	// wordPart matches a name such as "$usd". Spawn produces one only after 40,000 other ids, and never for
 	// more than 52 ids in a row, so a program that uses Spawn is refused for its other actors.
-	wordPart = regexp.MustCompile(`\$([a-zA-Z]{3,8}(?:/|$))`)
+	wordPart = lazy.Regexp(`\$([a-zA-Z]{3,8}(?:/|$))`)
 	// ambiguousPart also matches a name from SpawnPrefix, and a fixed one such as "account$17".
-	ambiguousPart = regexp.MustCompile(`(` + counter + `)(?:/|$)`)
+	ambiguousPart = lazy.Regexp(`(` + counter + `)(?:/|$)`)
 )
 
 // replacedPartition matches the number that a broker.Group adds to the path of a child while its predecessor
 // still blocks. A topic's name has no "~".
-var replacedPartition = regexp.MustCompile(`(/group/member/partition-[^/~]+)~[0-9]+(/child/actor)`)
+var replacedPartition = lazy.Regexp(`(/group/member/partition-[^/~]+)~[0-9]+(/child/actor)`)
 
 // withoutReplacement returns the name that the first child of a partition has, whose history all share.
 func withoutReplacement(name string) string {
 	if !strings.Contains(name, "~") {
 		return name
 	}
-	return replacedPartition.ReplaceAllString(name, "$1$2")
+	return replacedPartition().ReplaceAllString(name, "$1$2")
 }
 
 // mayContinue reports whether a stored history shows that a name comes again, whatever it looks like.
@@ -126,14 +128,14 @@ func checkName(name string) error {
 	if err := checkPart(managedPart, name); err != nil || !strings.Contains(name, "$") {
 		return err
 	}
-	return checkPart(spawnedPart, wordPart.ReplaceAllString(withoutActivator(name), "$1"))
+	return checkPart(spawnedPart, wordPart().ReplaceAllString(withoutActivator(name), "$1"))
 }
 
 // checkWrite returns ErrGeneratedName if the store takes no writes for the history e under this name.
 func (s *Store) checkWrite(name string, e entry) error {
 	if mayContinue(name, e) {
 		if s.options.StrictNames { // A low counter comes again after a restart, for another actor.
-			return checkPart(ambiguousPart, wordPart.ReplaceAllString(name, "$1"))
+			return checkPart(ambiguousPart, wordPart().ReplaceAllString(name, "$1"))
 		}
 		return nil
 	}

@@ -7,12 +7,12 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
-	"sync"
 
 	cmap "github.com/orcaman/concurrent-map"
 	"golang.org/x/sys/unix"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/startballast"
 )
 
 // memoryInfoFile is where the system says how much memory the machine has.
@@ -52,6 +52,7 @@ var ballast []byte
 // boundMemory sets the collector's soft limit and pace and returns the limit, 0 for none. GOMEMLIMIT and GOGC
 // take precedence: whoever sets them knows more than the defaults.
 func boundMemory(c *config.Config, environ []string) config.Size {
+	startballast.Release()
 	limit := limitMemory(c.Memory, environ)
 	if isSet(environ, "GOGC") {
 		return limit
@@ -64,13 +65,10 @@ func boundMemory(c *config.Config, environ []string) config.Size {
 	return limit
 }
 
-// commandBallast lets a command that moves records collect its garbage a few times less often.
-var commandBallast = sync.OnceValue(func() []byte { return newBallast(ballastBytes / 4) })
-
-// paceCommand gives a command a ballast, unless the environment has settings for the collector.
+// paceCommand takes a command's ballast away if the environment has settings for the collector.
 func paceCommand(environ []string) {
-	if !isSet(environ, "GOGC") && !isSet(environ, "GOMEMLIMIT") {
-		commandBallast()
+	if isSet(environ, "GOGC") || isSet(environ, "GOMEMLIMIT") {
+		startballast.Release()
 	}
 }
 

@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // ErrUnknownSpelling is returned for a text that resembles no date. The caller says what it expects.
@@ -21,12 +22,12 @@ const MaxBytes = 200
 // zone abbreviation for UTC, and picks one reading of an ambiguous local time. The library dateparse does the
 // same, and refuses 24.12.2026.
 var (
-	dateTime = regexp.MustCompile(`^(.+?)[ T](\d\d?:\d\d)(:\d\d(?:[.,]\d+)?)?(?: ?([AP]M)\b)?(.*?)( \d{4})?$`)
-	basicISO = regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`)
-	weekday  = regexp.MustCompile(`^(MON|TUE|WED|THU|FRI|SAT|SUN)[A-Z]* `)
-	yearLast = regexp.MustCompile(`^(\d\d?)([./-])(\d\d?)[./-](\d\d|\d{4})$`)
+	dateTime = lazy.Regexp(`^(.+?)[ T](\d\d?:\d\d)(:\d\d(?:[.,]\d+)?)?(?: ?([AP]M)\b)?(.*?)( \d{4})?$`)
+	basicISO = lazy.Regexp(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`)
+	weekday  = lazy.Regexp(`^(MON|TUE|WED|THU|FRI|SAT|SUN)[A-Z]* `)
+	yearLast = lazy.Regexp(`^(\d\d?)([./-])(\d\d?)[./-](\d\d|\d{4})$`)
 	// Java, JavaScript and Go print the name of the zone after its offset.
-	zoneOffset = regexp.MustCompile(
+	zoneOffset = lazy.Regexp(
 		`^(?:Z|(?:UTC|GMT)?([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?)(?:\[.+\]| \(.+\)| [A-Z]{3,5})?$`)
 )
 
@@ -54,7 +55,7 @@ func Parse(text string, local *time.Location) (time.Time, error) {
 		return inZone(wall, "", local)
 	}
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
-	parts := dateTime.FindStringSubmatch(basicISO.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6"))
+	parts := dateTime().FindStringSubmatch(basicISO().ReplaceAllString(text, "$1-$2-$3 $4:$5:$6"))
 	if parts == nil {
 		day, err := parseDate(text)
 		if err != nil {
@@ -88,8 +89,8 @@ func Parse(text string, local *time.Location) (time.Time, error) {
 
 // parseDate returns the start of a day in UTC.
 func parseDate(text string) (time.Time, error) {
-	text = weekday.ReplaceAllString(strings.ReplaceAll(text, ",", ""), "")
-	if parts := yearLast.FindStringSubmatch(text); parts != nil {
+	text = weekday().ReplaceAllString(strings.ReplaceAll(text, ",", ""), "")
+	if parts := yearLast().FindStringSubmatch(text); parts != nil {
 		day, month, year := atoi(parts[1]), atoi(parts[3]), parts[4]
 		switch {
 		case len(year) == 2:
@@ -117,7 +118,7 @@ func parseDate(text string) (time.Time, error) {
 // inZone returns the instant at which the clocks of a zone show what wall shows in UTC. An empty zone is the
 // local one, whose own abbreviations are known too.
 func inZone(wall time.Time, zone string, local *time.Location) (time.Time, error) {
-	if parts := zoneOffset.FindStringSubmatch(zone); parts != nil {
+	if parts := zoneOffset().FindStringSubmatch(zone); parts != nil {
 		offset := time.Duration(60*atoi(parts[2])+atoi(parts[3])) * time.Minute
 		if parts[1] == "-" {
 			offset = -offset

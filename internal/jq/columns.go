@@ -1,10 +1,11 @@
 package jq
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/itchyny/gojq"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // MaxColumns bounds the columns of a Program.
@@ -58,15 +59,15 @@ func splitColumns(list string) (columns []string) {
 }
 
 var (
-	titledColumn = regexp.MustCompile(`(?s)^([\pL\pN_][\pL\pN_ .-]*?)\s*=([^=].*)$`)
-	plainPath    = regexp.MustCompile(`^[.$](\w[\w.]*)$`)
+	titledColumn = lazy.Regexp(`(?s)^([\pL\pN_][\pL\pN_ .-]*?)\s*=([^=].*)$`)
+	plainPath    = lazy.Regexp(`^[.$](\w[\w.]*)$`)
 )
 
 // titleOf splits TITLE=EXPRESSION. The default title is the expression, and that of .a.b or $a.b is a.b.
 func titleOf(column string) (title, expression string) {
 	column = strings.TrimSpace(column)
-	if parts := titledColumn.FindStringSubmatch(column); parts != nil {
+	if parts := titledColumn().FindStringSubmatch(column); parts != nil {
 		return parts[1], parts[2]
 	}
-	return plainPath.ReplaceAllString(column, "$1"), column
+	return plainPath().ReplaceAllString(column, "$1"), column
 }

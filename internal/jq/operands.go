@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/itchyny/gojq"
 
 	"github.com/chronik-go/chronik/internal/datetime"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // CSV cells, keys and headers have their numbers and times as strings. jq orders every string above every
@@ -80,8 +80,8 @@ func isNumber(value any) bool {
 }
 
 var (
-	numberText = regexp.MustCompile(`^[+-]?((\d+\.?\d*|\.\d+)([eE][+-]?\d+)?|Infinity)$`)
-	dateStart  = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
+	numberText = lazy.Regexp(`^[+-]?((\d+\.?\d*|\.\d+)([eE][+-]?\d+)?|Infinity)$`)
+	dateStart  = lazy.Regexp(`^\d{4}-\d\d-\d\d`)
 )
 
 // asNumber returns the number that a string spells, and any other value unchanged.
@@ -90,7 +90,7 @@ func asNumber(value any) any {
 	if len(text) > maxDigits {
 		return value
 	}
-	if text = strings.TrimSpace(text); !numberText.MatchString(text) {
+	if text = strings.TrimSpace(text); !numberText().MatchString(text) {
 		return value
 	}
 	if small, err := strconv.Atoi(text); err == nil {
@@ -106,8 +106,8 @@ func asNumber(value any) any {
 // asTime returns a value that sorts like the time in text, if both texts are times that begin with
 // YYYY-MM-DD. One without a zone is in the zone of the other.
 func asTime(text, other string) any {
-	if max(len(text), len(other)) > datetime.MaxBytes || !dateStart.MatchString(text) ||
-		!dateStart.MatchString(other) {
+	if max(len(text), len(other)) > datetime.MaxBytes || !dateStart().MatchString(text) ||
+		!dateStart().MatchString(other) {
 		return text
 	}
 	own, err := parseBeside(text, other)

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"encoding/pem"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/textfile"
 )
 
@@ -23,8 +23,8 @@ func (b block) damaged() bool { return b.der == nil && !b.encrypted }
 const begin = "-----BEGIN"
 
 var (
-	boundary = regexp.MustCompile(`-----(?i:BEGIN|END)\s+[\w #.]{1,40}-----`)
-	notASCII = regexp.MustCompile(`[^[:ascii:]]`)
+	boundary = lazy.Regexp(`-----(?i:BEGIN|END)\s+[\w #.]{1,40}-----`)
+	notASCII = lazy.Regexp(`[^[:ascii:]]`)
 	// Escaped line ends remain when a block is copied out of JSON or out of an environment variable.
 	escapedLineEnds = strings.NewReplacer(`\n`, "", `\r`, "")
 )
@@ -84,12 +84,12 @@ func (f File) damageError(index int) error {
 func normalize(text string) string {
 	var kept strings.Builder
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\r' || r == '\n' }) {
-		line = strings.TrimSpace(notASCII.ReplaceAllString(line, "")) // Web pages add invisible characters.
+		line = strings.TrimSpace(notASCII().ReplaceAllString(line, "")) // Web pages add invisible characters.
 		if line != "" && line[0] != '#' {
 			kept.WriteString(escapedLineEnds.Replace(line) + "\n")
 		}
 	}
-	text = boundary.ReplaceAllStringFunc(kept.String(), func(line string) string {
+	text = boundary().ReplaceAllStringFunc(kept.String(), func(line string) string {
 		return "\n" + strings.Join(strings.Fields(strings.ToUpper(line)), " ") + "\n"
 	})
 	return strings.ReplaceAll(text, "\n\n", "\n")

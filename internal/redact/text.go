@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
-	"regexp"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // restOfQuoted is a string of Go or JSON after its opening quote.
@@ -13,8 +14,8 @@ const restOfQuoted = `(?:\\.|[^"\\\n])*"`
 
 var (
 	// A URL in prose ends with its closing quote, as %q and net/http write it, or else with the next space.
-	prosePattern  = regexp.MustCompile(principal + `\S*|"'?` + urlStart + restOfQuoted + `|` + urlStart + `\S*`)
-	stringPattern = regexp.MustCompile(`"` + restOfQuoted)
+	prosePattern  = lazy.Regexp(principal + `\S*|"'?` + urlStart + restOfQuoted + `|` + urlStart + `\S*`)
+	stringPattern = lazy.Regexp(`"` + restOfQuoted)
 )
 
 // Text returns prose with the secret parts of all URLs in it masked.
@@ -22,7 +23,7 @@ func Text(text string) string {
 	if !strings.ContainsAny(text, separators) {
 		return text
 	}
-	return prosePattern.ReplaceAllStringFunc(text, func(match string) string {
+	return prosePattern().ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '"' {
 			return `"` + URL(match[1:len(match)-1]) + `"`
 		}
@@ -49,7 +50,7 @@ func JSON(documents []byte) []byte {
 	if !bytes.ContainsAny(documents, separators) {
 		return documents
 	}
-	return stringPattern.ReplaceAllFunc(documents, func(literal []byte) []byte {
+	return stringPattern().ReplaceAllFunc(documents, func(literal []byte) []byte {
 		var text string
 		if err := json.Unmarshal(literal, &text); err != nil {
 			return []byte(Text(string(literal)))

@@ -1,8 +1,9 @@
 package redact
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // mask replaces a secret part of a URL, as it does in url.URL.Redacted.
@@ -22,8 +23,8 @@ const (
 )
 
 var (
-	startPattern     = regexp.MustCompile(urlStart)
-	principalPattern = regexp.MustCompile(`^` + principal)
+	startPattern     = lazy.Regexp(urlStart)
+	principalPattern = lazy.Regexp(`^` + principal)
 )
 
 // URL returns a value with the secret parts of its URL masked. The URL extends to the end of the value, even
@@ -55,10 +56,10 @@ type urlParts struct {
 // split divides a URL. People leave /, ?, # and @ in passwords unescaped, so the user information extends to
 // the last @. If that comes after a ? or #, either side of it may be secret, and the location is masked too.
 func split(value string) (u urlParts, found bool) {
-	if !strings.ContainsAny(value, separators) || principalPattern.MatchString(value) {
+	if !strings.ContainsAny(value, separators) || principalPattern().MatchString(value) {
 		return u, false
 	}
-	match := startPattern.FindStringSubmatchIndex(value)
+	match := startPattern().FindStringSubmatchIndex(value)
 	if match == nil {
 		return u, false
 	}

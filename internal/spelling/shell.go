@@ -1,15 +1,16 @@
 package spelling
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
-var plainWord = regexp.MustCompile(`^[\w./:,=@%+-]+$`)
+var plainWord = lazy.Regexp(`^[\w./:,=@%+-]+$`)
 
 // ShellWord makes a text one word of a POSIX shell.
 func ShellWord(text string) string {
-	if plainWord.MatchString(text) {
+	if plainWord().MatchString(text) {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"

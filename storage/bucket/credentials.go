@@ -8,11 +8,11 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/redact"
 	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
@@ -128,10 +128,10 @@ func noProfile(err error) bool {
 }
 
 // quotedLine matches the errors of the INI parser that go on with a line of the file, which may be a secret.
-var quotedLine = regexp.MustCompile(`(?s)(delimiter not found|empty key name|unclosed section|key quote).*`)
+var quotedLine = lazy.Regexp(`(?s)(delimiter not found|empty key name|unclosed section|key quote).*`)
 
 func fileError(cause error) error {
 	return permanentError{fmt.Errorf("read profile %s from the credentials file %s and the AWS config file: %s",
 		cmp.Or(os.Getenv("AWS_PROFILE"), "default"), credentialsFile(),
-		quotedLine.ReplaceAllString(cause.Error(), "$1"))}
+		quotedLine().ReplaceAllString(cause.Error(), "$1"))}
 }

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -80,7 +80,7 @@ func (t *streamTable) runsIn(f *file) (runs []groupRun) {
 }
 
 // indexName matches the names of indexes, of files that were being written, and of damage markers.
-var indexName = regexp.MustCompile(`^(\d{10})\.(index|index\.tmp|wal\.tmp|damaged)$`)
+var indexName = lazy.Regexp(`^(\d{10})\.(index|index\.tmp|wal\.tmp|damaged)$`)
 
 // removeStaleIndexes removes unfinished indexes, and those without a kept file, which must not pass for the
 // index of a later file with that number. It returns the kept files that have a damage marker.
@@ -89,7 +89,7 @@ func (d directory) removeStaleIndexes(names []string, kept []uint32) (damaged []
 		if path.Ext(name) == ".wal" { // This spares half of the names the slow match.
 			continue
 		}
-		match := indexName.FindStringSubmatch(name)
+		match := indexName().FindStringSubmatch(name)
 		if match == nil {
 			continue
 		}

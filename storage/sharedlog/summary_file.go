@@ -6,10 +6,10 @@ import (
 	"hash/crc32"
 	"io"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -57,11 +57,11 @@ func (f *summaryFile) last() uint32  { return f.files[len(f.files)-1].sequence }
 const summarySuffix = ".summary"
 
 // summaryName also matches a summary file that was being written.
-var summaryName = regexp.MustCompile(`^(\d{10})-(\d{10})\.summary(\.tmp)?$`)
+var summaryName = lazy.Regexp(`^(\d{10})-(\d{10})\.summary(\.tmp)?$`)
 
 // IsSummary reports whether a name in the directory of the WAL is that of a summary file.
 func IsSummary(name string) bool {
-	return path.Ext(name) == summarySuffix && summaryName.MatchString(name)
+	return path.Ext(name) == summarySuffix && summaryName().MatchString(name)
 }
 
 // summaryWriter writes a new summary file.
@@ -212,7 +212,7 @@ func (f *summaryFile) decodeSections(table []byte) []groupSection {
 
 // summaryRange returns the numbers of the first and the last WAL file in the name of a summary file.
 func summaryRange(name string) (first, last uint64) {
-	match := summaryName.FindStringSubmatch(name)
+	match := summaryName().FindStringSubmatch(name)
 	first, _ = strconv.ParseUint(match[1], 10, 64) // Ten digits always fit.
 	last, _ = strconv.ParseUint(match[2], 10, 64)
 	return first, last

@@ -23,7 +23,7 @@ func (s *Store) openSummaries(
 	for _, name := range names {
 		if IsSummary(name) {
 			candidates = append(candidates, name)
-		} else if strings.HasSuffix(name, ".tmp") && summaryName.MatchString(name) {
+		} else if strings.HasSuffix(name, ".tmp") && summaryName().MatchString(name) {
 			unusable = append(unusable, name)
 		}
 	}

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
 )
@@ -138,11 +138,11 @@ type schemaIDShown struct {
 }
 
 // guidPattern matches the text of a schema's GUID.
-var guidPattern = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+var guidPattern = lazy.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
 
 func showSchemaID(v *pageRequest) (any, error) {
 	id, err := strconv.ParseUint(v.value("id"), 10, 31)
-	isGUID := guidPattern.MatchString(v.value("id"))
+	isGUID := guidPattern().MatchString(v.value("id"))
 	if err != nil && !isGUID {
 		return nil, notFound("There is no page %s.", v.path)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -26,7 +26,7 @@ const (
 )
 
 // illegalInTopics matches a character that the name of a topic must not have.
-var illegalInTopics = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
+var illegalInTopics = lazy.Regexp(`[^a-zA-Z0-9._-]`)
 
 // deadLetterSetup is the step of the setup that prepares the dead-letter topic. Brokers accept a group config
 // with a topic that they will not write to, and then finish no failed record. So the member checks their
@@ -47,7 +47,7 @@ func (o *Options) deadLetterTopic(current configs) string {
 	if o.DeadLetterTopic != "" || o.Preconfigured || o.AllowDropping || isChosen {
 		return o.DeadLetterTopic
 	}
-	name := defaultPrefix + illegalInTopics.ReplaceAllString(o.Group, "-")
+	name := defaultPrefix + illegalInTopics().ReplaceAllString(o.Group, "-")
 	return name[:min(len(name), maxTopicName)]
 }
 

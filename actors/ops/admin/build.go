@@ -2,8 +2,9 @@ package admin
 
 import (
 	"fmt"
-	"regexp"
 	"runtime/debug"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 const (
@@ -39,12 +40,12 @@ func ReadBuild() Build {
 }
 
 // untagged matches the time and the commit in the version that Go gives to a commit without a tag.
-var untagged = regexp.MustCompile(`\d{14}-[0-9a-f]{12}.*`)
+var untagged = lazy.Regexp(`\d{14}-[0-9a-f]{12}.*`)
 
 // versionOf makes a build without a tag a pre-release of nextRelease. A program that embeds a node keeps its
 // own version.
 func versionOf(main debug.Module) string {
-	switch commit := untagged.FindString(main.Version); {
+	switch commit := untagged().FindString(main.Version); {
 	case main.Path == module && commit != "":
 		return nextRelease + "-" + commit
 	case main.Path == module && main.Version == "(devel)":

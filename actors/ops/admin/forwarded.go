@@ -8,11 +8,11 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // WhyNotLocal returns "" if a request comes directly from a program on this machine, as far as HTTP can tell.
@@ -65,7 +65,7 @@ func ClientAddress(r *http.Request) string {
 }
 
 // proxyHeader matches the names of headers that proxies, tunnels and service meshes add.
-var proxyHeader = regexp.MustCompile(`(?i)forwarded|(real|client|connecting|originating|remote)[-_]?(ip|addr)|` +
+var proxyHeader = lazy.Regexp(`(?i)forwarded|(real|client|connecting|originating|remote)[-_]?(ip|addr)|` +
 	`^(via|cdn-loop|cf-ray|x-host|x-scheme|x-varnish)$|^(x-original-|x-envoy-|x-proxy|proxy-|l5d-|tailscale-)`)
 
 // signOfProxy returns what shows that a proxy has forwarded a request, or "" if nothing does.
@@ -75,7 +75,7 @@ func signOfProxy(r *http.Request) string {
 		case "Accept", "Accept-Encoding", "Authorization", "Connection", "Content-Type", "User-Agent":
 			continue // Matching these usual names would take a fifth of the time of a small request.
 		}
-		if proxyHeader.MatchString(name) {
+		if proxyHeader().MatchString(name) {
 			return fmt.Sprintf("the request was forwarded by a proxy (header %.100s)", name)
 		}
 	}

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -68,7 +68,7 @@ type RequestFaults struct {
 }
 
 // faultName is the form of a name, which has to be a part of a path.
-var faultName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
+var faultName = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
 
 // parse converts the fault. requestfault.Set checks the rest.
 func (f RequestFault) parse() (parsed requestfault.Fault, err error) {
@@ -77,7 +77,7 @@ func (f RequestFault) parse() (parsed requestfault.Fault, err error) {
 		Delay: time.Duration(f.DelayMillis) * time.Millisecond, Skip: f.Skip, Times: f.Times,
 	}
 	switch {
-	case !faultName.MatchString(f.Name):
+	case !faultName().MatchString(f.Name):
 		return parsed, fmt.Errorf("the name %q must begin with a letter or digit, and have at most 100 letters, "+
 			"digits, dots, hyphens and underscores", f.Name)
 	case f.DelayMillis < 0 || f.DelayMillis > int64(math.MaxInt64/time.Millisecond):

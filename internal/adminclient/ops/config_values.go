@@ -3,7 +3,6 @@ package ops
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/show"
 )
 
@@ -105,13 +105,13 @@ func parseMillis(text string) (millis int64, valid bool) {
 }
 
 // pointedThousands matches 2.000, which is two thousand in some countries.
-var pointedThousands = regexp.MustCompile(`^\d{1,3}\.000$`)
+var pointedThousands = lazy.Regexp(`^\d{1,3}\.000$`)
 
 // ParseBytes is config.ParseSize for commands. It refuses a fraction without a unit, such as 1.5, whose unit
 // was probably forgotten. It takes whole numbers as programs print them: 1e9 and 1048576.0.
 func ParseBytes(text string) (int64, error) {
 	number, err := strconv.ParseFloat(text, 64)
-	if err == nil && number != math.Trunc(number) || pointedThousands.MatchString(text) {
+	if err == nil && number != math.Trunc(number) || pointedThousands().MatchString(text) {
 		return 0, fmt.Errorf("%.100q is not a size; write whole bytes, or add a unit as in 1.5MiB", text)
 	}
 	size, err := config.ParseSize(text)

@@ -2,13 +2,14 @@ package ops
 
 import (
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
-var groupedDigits = regexp.MustCompile(`^[+-]?\d{1,3}([ _]\d{3})+$`)
+var groupedDigits = lazy.Regexp(`^[+-]?\d{1,3}([ _]\d{3})+$`)
 
 // ParseNumber parses a whole number with an optional sign. Thousands may be separated by any kind of space,
 // as the commands and the console print them. Commas and points are refused, because 2,131 and 2.131 are
@@ -26,7 +27,7 @@ func ParseNumber(text string) (int64, error) {
 
 // ungroup removes the separators of thousands from a number, and returns any other text unchanged.
 func ungroup(text string) string {
-	if strings.ContainsAny(text, " _") && groupedDigits.MatchString(text) {
+	if strings.ContainsAny(text, " _") && groupedDigits().MatchString(text) {
 		return strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), "_", "")
 	}
 	return text

@@ -3,13 +3,13 @@ package ops
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/internal/datetime"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // TimeHelp lists the main formats of ParseTime, for help texts and errors.
@@ -51,14 +51,14 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 		return found, nil
 	}
 	text = normalizeSpaces(text)
-	if parts := unixTime.FindStringSubmatch(ungroup(text)); parts != nil {
+	if parts := unixTime().FindStringSubmatch(ungroup(text)); parts != nil {
 		return parseUnixTime(parts[1], parts[2], parts[3])
 	}
 	if strings.EqualFold(text, "now") {
 		return now, nil
 	}
 	if ago, err := config.ParseDuration(shortUnits.Replace(strings.ToLower(text))); err == nil && ago >= 0 {
-		if capitalM.MatchString(text) {
+		if capitalM().MatchString(text) {
 			return time.Time{}, errors.New("the unit M may mean months or minutes; write, for example, 30d or 10m")
 		}
 		return now.Add(-ago), nil
@@ -74,9 +74,9 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 var shortUnits = strings.NewReplacer(" ago", "", " weeks", "w", " week", "w", " days", "d", " day", "d",
 	" hours", "h", " hour", "h", " minutes", "m", " minute", "m", " seconds", "s", " second", "s")
 
-var capitalM = regexp.MustCompile(`\dM([^Ss]|$)`)
+var capitalM = lazy.Regexp(`\dM([^Ss]|$)`)
 
-var unixTime = regexp.MustCompile(`^@?(\d+)(?:[.,](\d+))?(?:[eE]\+?(\d\d?))?$`)
+var unixTime = lazy.Regexp(`^@?(\d+)(?:[.,](\d+))?(?:[eE]\+?(\d\d?))?$`)
 
 // A Unix time has the unit that puts it between 1980 and 2200. That holds for at most one unit, and for none
 // if the digits are a date such as 20261224 or 202612241030.

@@ -6,10 +6,11 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // separators are the characters that may separate the cells of CSV.
@@ -43,8 +44,8 @@ type csvRows struct {
 }
 
 var (
-	separatorLine = regexp.MustCompile(`^"?(?i:sep)=(.)"?[,;\t ]*$`)
-	quotedCell    = regexp.MustCompile(`"[^"]*("|$)`)
+	separatorLine = lazy.Regexp(`^"?(?i:sep)=(.)"?[,;\t ]*$`)
+	quotedCell    = lazy.Regexp(`"[^"]*("|$)`)
 )
 
 // next returns the next row that has any text, or io.EOF. The slice is valid until the next call.
@@ -90,14 +91,14 @@ func (r *csvRows) start() (err error) {
 		if err := r.fill(); err != nil {
 			return err
 		}
-		if declared := separatorLine.FindSubmatch(r.pending[:len(r.pending)-1]); declared != nil {
+		if declared := separatorLine().FindSubmatch(r.pending[:len(r.pending)-1]); declared != nil {
 			if r.separator, err = ParseSeparator(string(declared[1])); err != nil {
 				return err
 			}
 			r.pending = nil
 		}
 	}
-	unquoted := quotedCell.ReplaceAllString(string(r.pending), "x")
+	unquoted := quotedCell().ReplaceAllString(string(r.pending), "x")
 	if r.separator == 0 {
 		if r.separator, err = detectSeparator(unquoted); err != nil {
 			return err

@@ -8,12 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/go-faster/jx"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // decoder reads the fields of records with jx, because one goroutine parses the whole input. For a typical
@@ -50,12 +51,12 @@ func (d *decoder) decode(source []byte, read func()) error {
 
 // These expressions find the escapes that jx silently turns into U+FFFD.
 var (
-	wholeEscapes = regexp.MustCompile(`(?i)\\\\|\\ud[89ab]..\\ud[c-f]..`)
-	halfPair     = regexp.MustCompile(`(?i)\\ud[89a-f]`)
+	wholeEscapes = lazy.Regexp(`(?i)\\\\|\\ud[89ab]..\\ud[c-f]..`)
+	halfPair     = lazy.Regexp(`(?i)\\ud[89a-f]`)
 )
 
 func halfPairs(source []byte) int {
-	return len(halfPair.FindAll(wholeEscapes.ReplaceAll(source, nil), -1))
+	return len(halfPair().FindAll(wholeEscapes().ReplaceAll(source, nil), -1))
 }
 
 func (d *decoder) fail(err error) {

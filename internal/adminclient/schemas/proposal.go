@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -13,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/schema"
 	"github.com/chronik-go/chronik/internal/schema/serde"
 	"github.com/chronik-go/chronik/internal/textfile"
@@ -64,10 +64,10 @@ func (p *Proposal) withParams(ctx context.Context) context.Context {
 }
 
 // referencePattern takes only a number or "latest" for a version, because a subject may contain colons.
-var referencePattern = regexp.MustCompile(`^([^=]+?)\s*=\s*(.+?)(?::(-?[0-9]+|(?i:latest)))?$`)
+var referencePattern = lazy.Regexp(`^([^=]+?)\s*=\s*(.+?)(?::(-?[0-9]+|(?i:latest)))?$`)
 
 func parseReference(text string) (sr.SchemaReference, error) {
-	parts := referencePattern.FindStringSubmatch(strings.TrimSpace(text))
+	parts := referencePattern().FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
 		return sr.SchemaReference{}, ops.Misuse("the reference %.200q is not NAME=SUBJECT[:VERSION]", text)
 	}
@@ -110,19 +110,19 @@ func (p *Proposal) schemaType(ctx context.Context, text string, to *subject) (sr
 
 var (
 	// stringOrComment matches strings too, so that the slashes of a URL do not count as a comment.
-	stringOrComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"?|//.*|(?s:/\*.*?(?:\*/|$))`)
-	protobufStart   = regexp.MustCompile(`^(syntax|edition|package|import|option|message|enum|service)\b`)
+	stringOrComment = lazy.Regexp(`"(?:\\.|[^"\\])*"?|//.*|(?s:/\*.*?(?:\*/|$))`)
+	protobufStart   = lazy.Regexp(`^(syntax|edition|package|import|option|message|enum|service)\b`)
 )
 
 // detectType returns the format of a schema, or "" if the text is invalid or fits both Avro and JSON Schema.
 func detectType(text string) schema.Type {
-	text = strings.TrimSpace(stringOrComment.ReplaceAllStringFunc(text, func(match string) string {
+	text = strings.TrimSpace(stringOrComment().ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '"' {
 			return match
 		}
 		return " "
 	}))
-	if protobufStart.MatchString(text) {
+	if protobufStart().MatchString(text) {
 		return schema.Protobuf
 	}
 	var document any

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"math"
 	"math/big"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 const (
@@ -111,18 +112,18 @@ func (d *decimal) parseAsBytes(text string, size int, isAvroJSON bool) ([]byte, 
 
 // isPrinted reports whether a text has a point and all decimal places, as libraries print an amount.
 func (d *decimal) isPrinted(text string) bool {
-	parts := numberPattern.FindStringSubmatch(text)
+	parts := numberPattern().FindStringSubmatch(text)
 	return parts != nil && d.scale > 0 && len(parts[3]) == d.scale
 }
 
 func modulus(bytes int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(8*bytes)) }
 
-var numberPattern = regexp.MustCompile(`^(-?)(\d+)(?:\.(\d+))?(?:[eE]([-+]?\d{1,6}))?$`)
+var numberPattern = lazy.Regexp(`^(-?)(\d+)(?:\.(\d+))?(?:[eE]([-+]?\d{1,6}))?$`)
 
 // parseScaled multiplies the number in text by 10^scale. It returns false unless the result is a whole
 // number of at most maxDigits digits.
 func parseScaled(text string, scale, maxDigits int) (*big.Int, bool) {
-	parts := numberPattern.FindStringSubmatch(text)
+	parts := numberPattern().FindStringSubmatch(text)
 	if parts == nil {
 		return nil, false
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
@@ -198,7 +198,7 @@ func (d *Discoverer) adminClient(url string) *nodeapi.Client {
 }
 
 // sourceAddress matches the local end of a connection in an error of package net.
-var sourceAddress = regexp.MustCompile(`\S+:\d+->`)
+var sourceAddress = lazy.Regexp(`\S+:\d+->`)
 
 // withoutSourcePorts returns a text that is the same for each attempt, so that it is logged only once.
-func withoutSourcePorts(err error) string { return sourceAddress.ReplaceAllString(err.Error(), "") }
+func withoutSourcePorts(err error) string { return sourceAddress().ReplaceAllString(err.Error(), "") }

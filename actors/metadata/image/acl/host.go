@@ -3,9 +3,10 @@ package acl
 import (
 	"errors"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // A host key is the form in which addresses are compared: the family, one character for each bit, and the
@@ -80,18 +81,18 @@ func parseHost(host string) (string, error) {
 }
 
 var (
-	ipv4Range    = regexp.MustCompile(`^(\d{1,3}\.){3}\d{1,3}/\d{1,2}$`)
-	leadingZeros = regexp.MustCompile(`\b0+(\d)`)
+	ipv4Range    = lazy.Regexp(`^(\d{1,3}\.){3}\d{1,3}/\d{1,2}$`)
+	leadingZeros = lazy.Regexp(`\b0+(\d)`)
 )
 
 // parseRange reads a range as Kafka's CidrUtils does (KIP-1276), which takes more than netip.ParsePrefix:
 // numbers with leading zeros are decimal, and a zone is ignored.
 func parseRange(network, length string) (string, error) {
 	if !strings.Contains(network, ":") {
-		if !ipv4Range.MatchString(network + "/" + length) {
+		if !ipv4Range().MatchString(network + "/" + length) {
 			return "", errRange
 		}
-		network = leadingZeros.ReplaceAllString(network, "$1")
+		network = leadingZeros().ReplaceAllString(network, "$1")
 	}
 	address, err := parseAddress(network)
 	if err != nil {

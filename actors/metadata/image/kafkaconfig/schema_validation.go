@@ -2,9 +2,10 @@ package kafkaconfig
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // Names of the topic configs for schema validation. Apache Kafka has none of them, so they are described only
@@ -143,10 +144,10 @@ func acceptStrategy(value string) string {
 	return oneOf(strategyNames...)(value)
 }
 
-var contextName = regexp.MustCompile(`^[\w.-]+$`)
+var contextName = lazy.Regexp(`^[\w.-]+$`)
 
 func acceptContext(value string) string {
-	if len(value) > 255 || !contextName.MatchString(value) {
+	if len(value) > 255 || !contextName().MatchString(value) {
 		return "A context name has 1 to 255 letters, digits, '.', '_' and '-'"
 	}
 	return ""

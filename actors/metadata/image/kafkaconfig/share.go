@@ -1,12 +1,12 @@
 package kafkaconfig
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // Names of the broker configs for share groups that no group has itself.
@@ -183,7 +183,7 @@ type Start struct {
 const byDuration = "by_duration:"
 
 // duration is an ISO 8601 duration without years and months, which have no fixed length.
-var duration = regexp.MustCompile(
+var duration = lazy.Regexp(
 	`^P(?:(\d{1,6})D)?(?:T(?:(\d{1,6})H)?(?:(\d{1,6})M)?(?:(\d{1,9})(\.\d{1,9})?S)?)?$`)
 
 // parseStart reads the value of ShareReset.
@@ -195,7 +195,7 @@ func parseStart(value string) (Start, bool) {
 		return Start{Earliest: true}, true
 	}
 	text, is := strings.CutPrefix(value, byDuration)
-	parts := duration.FindStringSubmatch(strings.ToUpper(text))
+	parts := duration().FindStringSubmatch(strings.ToUpper(text))
 	if !is || parts == nil {
 		return Start{}, false
 	}

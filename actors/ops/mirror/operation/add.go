@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 const (
@@ -31,8 +31,8 @@ const (
 const maxPatternBytes = 249
 
 var (
-	namePattern  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-	topicPattern = regexp.MustCompile(`^[A-Za-z0-9._*?-]+$`) // A counted repetition would slow down every start.
+	namePattern  = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+	topicPattern = lazy.Regexp(`^[A-Za-z0-9._*?-]+$`) // A counted repetition would slow down every start.
 )
 
 // validateSource checks what a connection to a source needs.
@@ -46,7 +46,7 @@ func validateSource(mirror *image.Mirror) error {
 			return fmt.Errorf("the address %.80q is not HOST:PORT", seed)
 		}
 	}
-	if mirror.Credentials != "" && !namePattern.MatchString(mirror.Credentials) {
+	if mirror.Credentials != "" && !namePattern().MatchString(mirror.Credentials) {
 		return errors.New("--credentials takes the name of a table in mirror.credentials_file")
 	}
 	return nil
@@ -55,7 +55,7 @@ func validateSource(mirror *image.Mirror) error {
 func validate(mirror *image.Mirror) error {
 	patterns := slices.Concat(mirror.Topics, mirror.Except)
 	switch {
-	case !namePattern.MatchString(mirror.Name):
+	case !namePattern().MatchString(mirror.Name):
 		return errors.New("the name of a mirror has up to 64 letters, digits, '.', '_' and '-'")
 	case len(patterns) > maxPatterns:
 		return fmt.Errorf("a mirror takes %d names and patterns at most", maxPatterns)
@@ -67,7 +67,7 @@ func validate(mirror *image.Mirror) error {
 		return fmt.Errorf("--max-lag must be %v or more", 2*api.CurrentWithin)
 	}
 	for _, pattern := range patterns {
-		if len(pattern) > maxPatternBytes || !topicPattern.MatchString(pattern) {
+		if len(pattern) > maxPatternBytes || !topicPattern().MatchString(pattern) {
 			return fmt.Errorf("%.80q is neither the name of a topic nor a pattern with * and ?", pattern)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // table is a TOML table whose keys may be dotted.
@@ -106,7 +106,7 @@ func (c *conversion) refuse(property, format string, values ...any) {
 }
 
 // protective matches the properties whose loss may let clients do more than before.
-var protective = regexp.MustCompile(
+var protective = lazy.Regexp(
 	`(^|\.)(ssl|sasl|security|principal|authorizer|delegation|policy\.class|reauth)\.`)
 
 // listUnused accounts for the remaining properties. It prints none of their values, which may be secret.
@@ -122,7 +122,7 @@ func (c *conversion) listUnused() {
 			one.Text = "Users are stored in the cluster."
 		case strings.HasPrefix(name, "zookeeper."):
 			one.Text = "There is no ZooKeeper."
-		case protective.MatchString(name):
+		case protective().MatchString(name):
 			one.Text = "This security setting is NOT applied; check that you can do without it."
 			c.ToDo = append(c.ToDo, one)
 		case active && definition.Dynamic:
@@ -137,7 +137,7 @@ func (c *conversion) listUnused() {
 }
 
 // essential matches the settings whose defaults would weaken security, delete records or change the node.
-var essential = regexp.MustCompile(`^(access\.|oauth\.|log\.retention_(time|bytes)|node_id)`)
+var essential = lazy.Regexp(`^(access\.|oauth\.|log\.retention_(time|bytes)|node_id)`)
 
 // validate loads the result as a node would. A refused setting becomes a task, unless it is essential.
 func (c *conversion) validate(check func(config.Config) []string) {
@@ -146,7 +146,7 @@ func (c *conversion) validate(check func(config.Config) []string) {
 	if refused, is := errors.AsType[*config.Error](err); is {
 		key, reason := refused.Problems[0].Key, refused.Problems[0].Reason
 		property, converted := c.origins[key]
-		if !converted || essential.MatchString(key) {
+		if !converted || essential().MatchString(key) {
 			c.refuse(cmp.Or(property, key), "%s", reason)
 			return
 		}

@@ -6,11 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // imageDataDir is the variable that Chronik's image sets. It is a default, and no choice of the operator.
@@ -27,7 +27,7 @@ var (
 		"/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kafka-logs", "/tmp/kraft-combined-logs",
 	}
 	mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
-	kafkaFile    = regexp.MustCompile(`^meta\.properties$|[.-]checkpoint$|^[\w-][\w.-]*-\d+$`)
+	kafkaFile    = lazy.Regexp(`^meta\.properties$|[.-]checkpoint$|^[\w-][\w.-]*-\d+$`)
 )
 
 // chooseDataDir puts the data where Kafka would, since that is where the volume is. It refuses Kafka's own
@@ -114,7 +114,7 @@ func splitDirs(list string) (dirs []string) {
 }
 
 func (c *conversion) refuseKafkaData(property string, dirs ...string) {
-	isOfKafka := func(entry fs.DirEntry) bool { return kafkaFile.MatchString(entry.Name()) }
+	isOfKafka := func(entry fs.DirEntry) bool { return kafkaFile().MatchString(entry.Name()) }
 	for _, dir := range dirs {
 		if dir == "" || c.env.holdsNode(dir) {
 			continue

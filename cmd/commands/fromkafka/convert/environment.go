@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 // Switch is the variable that stands for --kafka-env. Every command in a container sees it.
@@ -88,7 +88,7 @@ func applyEnvironment(source *config.Source, root string) ([]string, error) {
 }
 
 // dispensable matches the settings that keep their defaults if Kafka's value is out of their range.
-var dispensable = regexp.MustCompile(`^(limits\.|log\.(compaction|index)_)`)
+var dispensable = lazy.Regexp(`^(limits\.|log\.(compaction|index)_)`)
 
 // merge puts the result into the source, and returns the problems of the whole with their variables.
 func (c *conversion) merge(source *config.Source) (problems []config.Problem) {
@@ -104,7 +104,7 @@ func (c *conversion) merge(source *config.Source) (problems []config.Problem) {
 		lists := map[string]string{"listeners": "listeners", "peers": votersProperty}
 		for i, problem := range refused.Problems {
 			property := c.origins[problem.Key]
-			if property != "" && dispensable.MatchString(problem.Key) {
+			if property != "" && dispensable().MatchString(problem.Key) {
 				c.env.warn(property, "it is ignored: %s: %s", problem.Key, problem.Reason)
 				delete(c.settings, problem.Key)
 				delete(c.origins, problem.Key)

@@ -2,30 +2,30 @@ package convert
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 var (
 	// guarding matches, beside protective, the properties of access and retention. It goes by words, so that
 	// it also matches properties that are misspelled, new, or of a vendor.
-	guarding = regexp.MustCompile(`retention|cleanup|compaction\.lag|cleaner\.enable|delete\.topic|` +
+	guarding = lazy.Regexp(`retention|cleanup|compaction\.lag|cleaner\.enable|delete\.topic|` +
 		`(^|\.)(acls?|o?auth\w*|jaas|ssl|tls|sasl|users?|passwords?)(\.|$)`)
 
 	// critical matches the further properties that a conversion must not ignore, such as those of the quorum.
-	critical = regexp.MustCompile(`timestamp|quorum|controllers|zookeeper\.connect|listeners|` +
+	critical = lazy.Regexp(`timestamp|quorum|controllers|zookeeper\.connect|listeners|` +
 		`config\.providers|per\.ip|schema\.validation`)
 
 	// namesProtocols matches the properties whose values have security protocols, and secureProtocol matches
 	// such a value unless all of them are PLAINTEXT.
-	namesProtocols = regexp.MustCompile(`listeners$|(^|\.)security\..*protocol(\.map)?$`)
-	secureProtocol = regexp.MustCompile(`(?i)(sasl\w*|ssl)["'\s]*(://|,|$)`)
+	namesProtocols = lazy.Regexp(`listeners$|(^|\.)security\..*protocol(\.map)?$`)
+	secureProtocol = lazy.Regexp(`(?i)(sasl\w*|ssl)["'\s]*(://|,|$)`)
 
 	// harmless matches the exceptions.
-	harmless = regexp.MustCompile(strings.Join([]string{
+	harmless = lazy.Regexp(strings.Join([]string{
 		// These say how a broker logs in to others, or tune what does not exist here.
 		`inter\.broker\.|^controller\.(user|password)$|^sasl\.mechanism|^client\.sasl\.mechanism$`,
 		`^zookeeper\.(ssl|tls|sasl|set|user|password|connection)|^security\.protocol$|^early\.start`,
@@ -37,7 +37,7 @@ var (
 		`^sasl\.enabled\.mechanisms$`,
 	}, "|"))
 
-	builtInHandler = regexp.MustCompile(`^org\.apache\.kafka\.common\.security\.[a-z.]+` +
+	builtInHandler = lazy.Regexp(`^org\.apache\.kafka\.common\.security\.[a-z.]+` +
 		`((OAuthBearerValidator|PlainServer|ScramServer)CallbackHandler|DefaultKafkaPrincipalBuilder)$`)
 )
 
@@ -70,7 +70,7 @@ func isHarmless(property, value string, endpoints []endpoint) bool {
 	// The controller's listener becomes the Raft port, which securePeers protects.
 	isOfController := func(e endpoint) bool { return e.controller && strings.HasPrefix(property, e.prefix()) }
 	switch {
-	case harmless.MatchString(property), builtInHandler.MatchString(value):
+	case harmless().MatchString(property), builtInHandler().MatchString(value):
 		return true
 	case slices.ContainsFunc(endpoints, isOfController) && !strings.Contains(property, ".ssl."):
 		return true
@@ -79,13 +79,13 @@ func isHarmless(property, value string, endpoints []endpoint) bool {
 	case strings.HasSuffix(property, "ssl.enabled.protocols"): // No listener accepts an older version.
 		return strings.Contains(strings.ToLower(value), "tlsv1.2")
 	}
-	return !guards(property, value) && !critical.MatchString(property)
+	return !guards(property, value) && !critical().MatchString(property)
 }
 
 // guards reports whether a node without the property may let more clients in, or delete more records.
 func guards(property, value string) bool {
-	if namesProtocols.MatchString(property) {
-		return secureProtocol.MatchString(value)
+	if namesProtocols().MatchString(property) {
+		return secureProtocol().MatchString(value)
 	}
-	return protective.MatchString(property) || guarding.MatchString(property)
+	return protective().MatchString(property) || guarding().MatchString(property)
 }

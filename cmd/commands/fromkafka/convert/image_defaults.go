@@ -2,8 +2,9 @@ package convert
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 const (
@@ -15,8 +16,8 @@ const (
 
 var (
 	// bitnamiOwn matches the variables of Bitnami's image that are no properties of Kafka, and so lack CFG.
-	bitnamiOwn     = regexp.MustCompile(`^(client\.|tls\.|opts$)`)
-	advertisedHost = regexp.MustCompile(`://[^,]*:`)
+	bitnamiOwn     = lazy.Regexp(`^(client\.|tls\.|opts$)`)
+	advertisedHost = lazy.Regexp(`://[^,]*:`)
 )
 
 // applyImageDefaults fills in the properties that the start scripts of the images derive.
@@ -26,7 +27,7 @@ func (c *conversion) applyImageDefaults() {
 			c.task("", "Kafka would read %s. Convert it with config from-kafka, and remove it.", path)
 		}
 	}
-	bound := advertisedHost.ReplaceAllString(c.file.Get("advertised.listeners"), "://0.0.0.0:")
+	bound := advertisedHost().ReplaceAllString(c.file.Get("advertised.listeners"), "://0.0.0.0:")
 	c.imply("listeners", bound, "advertised.listeners")
 	for _, store := range []string{"ssl.keystore", "ssl.truststore"} {
 		if name := c.env.values[store+".filename"]; name != "" {

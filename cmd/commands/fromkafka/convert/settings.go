@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/config/settingtags"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -147,13 +147,13 @@ func (c *conversion) suggestDataDir() {
 }
 
 // builtInAuthorizer matches Kafka's own authorizers, which decide by ACLs alone.
-var builtInAuthorizer = regexp.MustCompile(`^(org\.apache\.)?kafka\..*(Standard|Acl)Authorizer$`)
+var builtInAuthorizer = lazy.Regexp(`^(org\.apache\.)?kafka\..*(Standard|Acl)Authorizer$`)
 
 func (c *conversion) convertAccess() {
 	if name, class := c.file.Lookup("authorizer.class.name"); class != "" {
 		c.set("access.acls", true, name)
 		c.loginCause = name
-		if !builtInAuthorizer.MatchString(class) {
+		if !builtInAuthorizer().MatchString(class) {
 			delete(c.settings, "access.open_unruled")
 			c.task(name, "Plugins cannot be loaded. The standard authorizer denies everything until you write "+
 				"the plugin's rules as ACLs.")

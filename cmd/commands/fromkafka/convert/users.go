@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -12,11 +11,12 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 const jaasProperty = "sasl.jaas.config"
 
-var jaasFileOption = regexp.MustCompile(`-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)`)
+var jaasFileOption = lazy.Regexp(`-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)`)
 
 // javaOptionVariables reach the JVM of a broker, as KAFKA_OPTS does. A later one overrides an earlier one.
 var javaOptionVariables = []string{
@@ -24,7 +24,7 @@ var javaOptionVariables = []string{
 	"KAFKA_GC_LOG_OPTS", "KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "EXTRA_ARGS", "_JAVA_OPTIONS",
 }
 
-var quotedList = regexp.MustCompile(`^(".*"|'.*')$`)
+var quotedList = lazy.Regexp(`^(".*"|'.*')$`)
 
 // convertUsers returns the value of config.Listener.Users.
 func (c *conversion) convertUsers(e endpoint) string {
@@ -100,7 +100,7 @@ func (c *conversion) modulesInFile(e endpoint) []properties.LoginModule {
 
 // jaasFileIn returns the JAAS file that some options of Java name, or "".
 func jaasFileIn(options string) (path string) {
-	for _, match := range jaasFileOption.FindAllStringSubmatch(options, -1) {
+	for _, match := range jaasFileOption().FindAllStringSubmatch(options, -1) {
 		path = match[1]
 	}
 	return path
@@ -133,7 +133,7 @@ func (c *conversion) addBitnamiUsers(passwords map[string]string, e endpoint) {
 		c.task("client.passwords", "It needs one password for each name in %s.", c.env.variable("client.users"))
 		return
 	}
-	if len(secrets) > 1 && quotedList.MatchString(c.file.Get("client.passwords")) {
+	if len(secrets) > 1 && quotedList().MatchString(c.file.Get("client.passwords")) {
 		c.task("client.passwords", "The quotes around the list would be part of two passwords; remove them.")
 		return
 	}

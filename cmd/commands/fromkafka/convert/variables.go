@@ -6,12 +6,12 @@ import (
 	"io"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/textfile"
 )
 
@@ -36,13 +36,13 @@ type environment struct {
 
 var (
 	// serviceVariable matches what Kubernetes injects for a Service whose name begins with kafka.
-	serviceVariable = regexp.MustCompile(
+	serviceVariable = lazy.Regexp(
 		`^\w+_(SERVICE_(HOST|PORT\w*)=|PORT_\d+_(TCP|UDP|SCTP)\w*=|PORT=(tcp|udp|sctp)://)`)
 	// fileVariable matches the variables for which Bitnami's image reads the value from a file.
-	fileVariable = regexp.MustCompile(
+	fileVariable = lazy.Regexp(
 		`_(USERS?|PASSWORDS?|OPTS|TLS_TYPE|TLS_CLIENT_AUTH|SASL_ENABLED_MECHANISMS)_FILE$`)
-	variableName = regexp.MustCompile(`^[\s\x{feff}]*(KAFKA_[\w.-]+)\s*=`)
-	listenerName = regexp.MustCompile(`([\w-]+)://`)
+	variableName = lazy.Regexp(`^[\s\x{feff}]*(KAFKA_[\w.-]+)\s*=`)
+	listenerName = lazy.Regexp(`([\w-]+)://`)
 
 	separators = strings.NewReplacer("___", "-", "__", "_", "scram_sha_", "scram-sha-", "_", ".")
 	lineEnds   = strings.NewReplacer("\\\r\n", "\\\n", "\\\n", "\\\n", "\r", " ", "\n", " ")
@@ -52,8 +52,8 @@ var (
 func kafkaVariables(environ []string) map[string]string {
 	variables := map[string]string{}
 	for _, pair := range environ {
-		match := variableName.FindStringSubmatch(pair)
-		if match == nil || serviceVariable.MatchString(pair) {
+		match := variableName().FindStringSubmatch(pair)
+		if match == nil || serviceVariable().MatchString(pair) {
 			continue
 		}
 		switch name, value := match[1], config.Variable([]string{pair}, match[1]); {
@@ -77,7 +77,7 @@ func (c *conversion) readVariables(variables map[string]string) {
 	for name, value := range variables {
 		c.env.bitnami = c.env.bitnami || strings.HasPrefix(name, bitnamiPrefix)
 		if strings.HasSuffix(name, "_LISTENERS") {
-			for _, match := range listenerName.FindAllStringSubmatch(strings.ToLower(value), maxEntries) {
+			for _, match := range listenerName().FindAllStringSubmatch(strings.ToLower(value), maxEntries) {
 				listeners = append(listeners, match[1])
 			}
 		}
@@ -86,7 +86,7 @@ func (c *conversion) readVariables(variables map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		property, value, err := propertyOf(name, listeners), variables[name], error(nil)
 		switch {
-		case fileVariable.MatchString(name): // It comes after the variable that it overrides.
+		case fileVariable().MatchString(name): // It comes after the variable that it overrides.
 			property = strings.TrimSuffix(property, ".file")
 			delete(c.env.values, property)
 			value, err = c.env.read(value)
@@ -126,7 +126,7 @@ func propertyOf(variable string, listeners []string) string {
 // variable returns the variable that has set a property, or else the one that would.
 func (e *environment) variable(property string) string {
 	prefix := plainPrefix
-	if e.bitnami && !bitnamiOwn.MatchString(property) {
+	if e.bitnami && !bitnamiOwn().MatchString(property) {
 		prefix = bitnamiPrefix
 	}
 	return cmp.Or(e.variables[property], prefix+strings.ToUpper(strings.ReplaceAll(property, ".", "_")))

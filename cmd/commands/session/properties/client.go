@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/spelling"
 )
 
@@ -31,7 +31,7 @@ type Client struct {
 }
 
 // loginTuning matches the SASL properties that only set timing, or that apply to Kerberos alone.
-var loginTuning = regexp.MustCompile(`^sasl\.(kerberos|login\.(refresh|retry|connect|read))\.`)
+var loginTuning = lazy.Regexp(`^sasl\.(kerberos|login\.(refresh|retry|connect|read))\.`)
 
 var serverProperties = []string{"bootstrap.servers", "metadata.broker.list"}
 
@@ -60,7 +60,7 @@ func (f *File) Client() (c Client, err error) {
 	c.Ignored = f.Unused()
 	for _, name := range c.Ignored {
 		switch area, _, _ := strings.Cut(strings.TrimPrefix(name, "enable."), "."); {
-		case f.values[name] == "" || loginTuning.MatchString(name):
+		case f.values[name] == "" || loginTuning().MatchString(name):
 		case security == "" && (area == "ssl" || area == "sasl"):
 			return c, fmt.Errorf("%s has no effect without security.protocol; set that too", name)
 		case area == "security", area == "ssl" && c.TLS != nil, area == "sasl" && c.SASL:
@@ -83,7 +83,7 @@ func (f *File) checkMissingServers() error {
 		if meant, near := spelling.Nearest(name, serverProperties); near {
 			return fmt.Errorf("%s is not known; did you mean %s?", name, meant)
 		}
-		if len(f.used) == 0 && !plausibleName.MatchString(name) {
+		if len(f.used) == 0 && !plausibleName().MatchString(name) {
 			return errors.New("is not the properties file of a Kafka client")
 		}
 	}

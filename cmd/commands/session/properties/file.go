@@ -11,6 +11,7 @@ import (
 
 	java "github.com/magiconair/properties"
 
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/textfile"
 )
 
@@ -22,16 +23,16 @@ type File struct {
 
 var (
 	// literalLine matches a property that only librdkafka has. Its files have no escapes.
-	literalLine = regexp.MustCompile(`(?im)^[ \t]*sasl\.(username|password|oauthbearer\.client\.secret)\b.*`)
+	literalLine = lazy.Regexp(`(?im)^[ \t]*sasl\.(username|password|oauthbearer\.client\.secret)\b.*`)
 	// plausibleName matches what may be printed. After a lost backslash, a part of a secret becomes a name.
-	plausibleName = regexp.MustCompile(`^([a-z][a-z0-9]*(\.[a-z0-9_-]+)+|acks|retries|port|listeners|debug)$`)
+	plausibleName = lazy.Regexp(`^([a-z][a-z0-9]*(\.[a-z0-9_-]+)+|acks|retries|port|listeners|debug)$`)
 )
 
 // Parse reads text in UTF-8 or ISO 8859-1. As in Kafka, values are trimmed and the last one of a name counts.
 func Parse(text []byte) (*File, error) {
 	// A file that was put together from several has marks within it.
 	clean := strings.NewReplacer("\r\n", "\n", "\r", "\n", textfile.Mark, "").Replace(string(text))
-	clean = literalLine.ReplaceAllStringFunc(clean, strings.NewReplacer(`\`, `\\`).Replace)
+	clean = literalLine().ReplaceAllStringFunc(clean, strings.NewReplacer(`\`, `\\`).Replace)
 	loader := java.Loader{Encoding: java.UTF8, DisableExpansion: true}
 	if !utf8.ValidString(clean) {
 		loader.Encoding = java.ISO_8859_1
@@ -81,7 +82,7 @@ func (f *File) Unused() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(f.values)) {
 		switch {
 		case f.used[name]:
-		case plausibleName.MatchString(name):
+		case plausibleName().MatchString(name):
 			names = append(names, name)
 		default:
 			others++

@@ -4,19 +4,20 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/lazy"
 )
 
 var (
-	jaasModule = regexp.MustCompile(`^[\w.]*?(\w+)\s+(?i:required|requisite|sufficient|optional)\b`)
-	jaasOption = regexp.MustCompile(
+	jaasModule = lazy.Regexp(`^[\w.]*?(\w+)\s+(?i:required|requisite|sufficient|optional)\b`)
+	jaasOption = lazy.Regexp(
 		`^\s*([\w.-]+)\s*=\s*(?:"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|([^\s;"']+))`)
-	jaasEscape = regexp.MustCompile(`\\(.)`)
+	jaasEscape = lazy.Regexp(`\\(.)`)
 	// jaasComment matches quoted texts too, within which no comment begins.
-	jaasComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|//.*|/\*(?s:.*?)\*/`)
-	jaasSection = regexp.MustCompile(`^"?([\w.-]+)"?\s*\{\s*`)
+	jaasComment = lazy.Regexp(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|//.*|/\*(?s:.*?)\*/`)
+	jaasSection = lazy.Regexp(`^"?([\w.-]+)"?\s*\{\s*`)
 
 	errJAAS = errors.New(`has to be one login module, like: ScramLoginModule required username="NAME" ` +
 		`password="PASSWORD"; a line that continues ends with a backslash`)
@@ -39,7 +40,7 @@ func ParseLoginModule(text string) (LoginModule, error) {
 
 // ParseJAASFile returns the login modules of each section of a JAAS file, by its name in lower case.
 func ParseJAASFile(text string) (map[string][]LoginModule, error) {
-	text = jaasComment.ReplaceAllStringFunc(text, func(match string) string {
+	text = jaasComment().ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '/' {
 			return " "
 		}
@@ -47,7 +48,7 @@ func ParseJAASFile(text string) (map[string][]LoginModule, error) {
 	})
 	sections := map[string][]LoginModule{}
 	for text = strings.TrimSpace(text); text != ""; text = strings.TrimLeft(text[1:], "; \t\r\n") {
-		match := jaasSection.FindStringSubmatch(text)
+		match := jaasSection().FindStringSubmatch(text)
 		if match == nil {
 			return nil, errors.New("has to consist of sections, such as KafkaServer { ... }")
 		}
@@ -64,17 +65,17 @@ func ParseJAASFile(text string) (map[string][]LoginModule, error) {
 }
 
 func cutLoginModule(text string) (module LoginModule, rest string, err error) {
-	match := jaasModule.FindStringSubmatch(text)
+	match := jaasModule().FindStringSubmatch(text)
 	if match == nil {
 		return module, "", errJAAS
 	}
 	module = LoginModule{Class: match[1], Options: map[string]string{}}
 	for {
 		text = text[len(match[0]):]
-		if match = jaasOption.FindStringSubmatch(text); match == nil {
+		if match = jaasOption().FindStringSubmatch(text); match == nil {
 			break
 		}
-		module.Options[match[1]] = jaasEscape.ReplaceAllString(cmp.Or(match[2:]...), "$1")
+		module.Options[match[1]] = jaasEscape().ReplaceAllString(cmp.Or(match[2:]...), "$1")
 	}
 	rest, ended := strings.CutPrefix(strings.TrimSpace(text), ";")
 	if !ended {

@@ -7,12 +7,12 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/internal/keystore"
+	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
@@ -102,7 +102,7 @@ func (f *File) clientCertificates() ([]tls.Certificate, error) {
 }
 
 // pemBoundary matches the lines around a PEM block. A property that continues has lost its line ends.
-var pemBoundary = regexp.MustCompile(`\s*(-----(BEGIN|END) [A-Z0-9 ]+-----)\s*`)
+var pemBoundary = lazy.Regexp(`\s*(-----(BEGIN|END) [A-Z0-9 ]+-----)\s*`)
 
 // store returns as PEM what one of the properties contains or names. It returns nil if none is set.
 func (f *File) store(
@@ -119,8 +119,8 @@ func (f *File) store(
 		return nil, fmt.Errorf("set only one of %s", strings.Join(names, " and "))
 	}
 	name, value := f.Lookup(names...)
-	file := pemfile.File{Text: []byte(pemBoundary.ReplaceAllString(value, "\n$1\n"))}
-	if strings.HasSuffix(name, ".location") && !pemBoundary.MatchString(value) {
+	file := pemfile.File{Text: []byte(pemBoundary().ReplaceAllString(value, "\n$1\n"))}
+	if strings.HasSuffix(name, ".location") && !pemBoundary().MatchString(value) {
 		file, err = pemfile.Read(value)
 	}
 	if err != nil {
