@@ -35,6 +35,10 @@ var reserved = map[string]reservation{
 	"github.com/alecthomas/kong": {
 		[]string{"cmd"}, "so that a program that embeds the broker or its console links no command line",
 	},
+	"github.com/jcmturner/gokrb5/v8":    {[]string{"cmd"}, serverOnly},
+	"github.com/go-ldap/ldap/v3":        {[]string{"cmd"}, serverOnly},
+	"filippo.io/age":                    {[]string{"cmd"}, serverOnly},
+	"github.com/Azure/azure-sdk-for-go": {[]string{"cmd"}, serverOnly},
 	"github.com/coreos/go-systemd/v22": {
 		[]string{"cmd/chronik-server"}, "so that a program that embeds the broker speaks to systemd itself",
 	},
@@ -48,6 +52,8 @@ var reserved = map[string]reservation{
 		[]string{"storage/bucket"}, "so that nothing else depends on how S3 is spoken",
 	},
 }
+
+const serverOnly = "so that a program that embeds the broker does not link it"
 
 type reservation struct {
 	by  []string
