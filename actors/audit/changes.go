@@ -138,13 +138,13 @@ func (c *changes) addConfigs(request kmsg.Request, response kmsg.Response) {
 	case *kmsg.AlterConfigsResponse:
 		if !request.(*kmsg.AlterConfigsRequest).ValidateOnly {
 			for _, one := range r.Resources {
-				c.add(one.ErrorCode, one.ResourceType.String()+":"+one.ResourceName)
+				c.add(one.ErrorCode, configsName(one.ResourceType, one.ResourceName))
 			}
 		}
 	case *kmsg.IncrementalAlterConfigsResponse:
 		if !request.(*kmsg.IncrementalAlterConfigsRequest).ValidateOnly {
 			for _, one := range r.Resources {
-				c.add(one.ErrorCode, one.ResourceType.String()+":"+one.ResourceName)
+				c.add(one.ErrorCode, configsName(one.ResourceType, one.ResourceName))
 			}
 		}
 	case *kmsg.AlterClientQuotasResponse:
@@ -154,6 +154,14 @@ func (c *changes) addConfigs(request kmsg.Request, response kmsg.Response) {
 			}
 		}
 	}
+}
+
+// configsName names a resource that has configs, such as "TOPIC:orders".
+func configsName(kind kmsg.ConfigResourceType, name string) string {
+	if kind == admintag.TenantResource {
+		return "TENANT:" + name
+	}
+	return kind.String() + ":" + name
 }
 
 // quotaName names who a quota is for, such as "QUOTA:user=ann,client-id=<default>".

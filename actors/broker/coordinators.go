@@ -136,7 +136,8 @@ func (r *resources) sharesSpec() kit.Spec {
 			return shares.DLQSettingsOf(configs(group), env.Layers(env.Image(), nil))
 		},
 		Links: r.links(), Low: (*partition.Replica).LacksSpace, Metrics: deadletter.NewMetrics(r.options.registry),
-		Log: r.options.Log,
+		CheckStorage: env.CheckStorage,
+		Log:          r.options.Log,
 	}
 	return shares.Spec(shares.Options{
 		Table: env.Replicas, Image: env.Image, Configs: configs, DLQ: options,

@@ -14,7 +14,9 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -273,6 +275,8 @@ func (r *resources) env() *request.Env {
 	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{
 		Now: r.system.Now, Metrics: r.options.registry,
 	})
+	env.Tenants = quota.NewTenants(env.Quotas, func() tenants.Set { return image.Tenants(r.current.Image()) })
+	r.report.Tenants = env.Tenants
 	if r.peers != nil {
 		routes := r.routes()
 		env.Alive, env.Unfit = routes.Runs, routes.Unfit

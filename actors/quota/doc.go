@@ -32,6 +32,10 @@
 //	removed                          is forgotten
 //	overridden for another entity    stays with the old entity, whose meter the client has left
 //
+// # Tenants
+//
+// The limits of a tenant hold for the whole cluster and follow topics, not clients: see tenants.go.
+//
 // # Bounds
 //
 // A meter without debt is equivalent to a new one, so it is evicted when the table needs room. A client that

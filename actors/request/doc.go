@@ -10,7 +10,7 @@
 // Each handler authorizes the client itself (authorization.go), once it knows which resources a request
 // concerns. Nothing is checked unless ACLs are enforced.
 //
-// redirect.go says which requests a
+// tenants.go has the checks of tenants that ACLs do not make. redirect.go says which requests a
 // stalled node leaves to others. leader_hints.go decides which leaders a response names. handover.go
 // says which clients go to a standby that has taken over.
 //

@@ -45,6 +45,7 @@ type Env struct {
 	Telemetry     kit.Address         // actor "telemetry"
 	Disk          Disk
 	Quotas        *quota.Manager // the quota manager; nil: no quotas
+	Tenants       *quota.Tenants // the usage of the tenants; nil: it is not limited
 	Settings      Settings
 	Log           zerolog.Logger
 	Now           func() time.Time
@@ -196,6 +197,8 @@ type Client struct {
 
 	// Connection is the one over which the request has come, or nil.
 	Connection *coordinatorkit.Connection
+	// Tenants is charged with the records that the client moves. It is nil if those are not counted.
+	Tenants *quota.TenantAccount
 }
 
 // Record adds an event about client c to the audit log; audit.Event explains the arguments. outcome is

@@ -49,6 +49,7 @@ const (
 	OpenTransaction  Kind = "open-transaction"
 	UnfinishedJobs   Kind = "unfinished-jobs"
 	RetentionWaits   Kind = "retention-waits"
+	TenantFull       Kind = "tenant-full"
 	Unclassified     Kind = "unclassified"
 )
 
@@ -188,6 +189,9 @@ var Problems = []Definition{
 	{Kind: RetentionWaits, Means: "`retention waits`", Cost: attention, Traits: AllowsRestart,
 		Advice: "chronik-server queue show counts them; run workers, or raise the retention",
 		Manual: "run workers, or raise the retention"},
+	{Kind: TenantFull, Means: "a tenant's produces are refused", Cost: attention, Traits: AllowsRestart,
+		Advice: "its produces are refused until it deletes records, or chronik-server tenant set raises --storage",
+		Manual: "delete records, or raise `--storage`"},
 	{Kind: Unclassified, Means: "a node of another release reports the problem", Cost: degraded,
 		Manual: adviceFollows},
 }

@@ -149,6 +149,7 @@ func newActor(shared *Shared, socket net.Conn, config *ListenerConfig) *Actor {
 		client: request.Client{
 			Host: HostOf(socket.RemoteAddr()), Listener: config.Name,
 			Principal: cmp.Or(config.Principal, request.Anonymous), Groups: config.Groups,
+			Tenants: shared.Env.Tenants.Account(),
 		},
 		credits: make(chan struct{}, settings.MaxInFlight),
 		share:   kit.NewBudget(settings.MaxHeldBytes),

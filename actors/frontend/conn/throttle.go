@@ -34,6 +34,7 @@ import (
 //	controller_mutation_rate  a request begins                     actors/request; the actor reads the
 //	                                                               throttle time from the response
 //	connection_creation_rate  a connection begins                  the reader
+//	throughput of a tenant    records are accepted or sent         actors/request, which knows their topics
 //
 // A fetch that begins while consumer_byte_rate is exhausted gets an empty response. Other fetches are
 // limited to the remaining quota, with a small minimum.
@@ -41,6 +42,7 @@ import (
 // Unlike in Kafka, a connection is unmuted as soon as a changed quota allows it.
 type throttle struct {
 	manager  *quota.Manager
+	tenants  *quota.TenantAccount
 	activity *activity.Table
 	host     string
 	user     atomic.Pointer[string] // the principal; nil before authentication, when no quota applies
@@ -68,7 +70,7 @@ func newThrottle(a *Actor) *throttle {
 	env := a.shared.Env
 	t := &throttle{
 		manager: env.Quotas, host: a.client.Host, now: env.Now, begun: env.Now(),
-		idle: a.settings.MaxIdle, stop: a.stop, activity: env.Activity,
+		idle: a.settings.MaxIdle, stop: a.stop, activity: env.Activity, tenants: a.client.Tenants,
 		written:   env.Quotas.Account(quotas.ProducerByteRate),
 		read:      env.Quotas.Account(quotas.ConsumerByteRate),
 		processed: env.Quotas.Account(quotas.RequestPercentage),
@@ -115,6 +117,7 @@ func (t *throttle) record(k quotas.Key, clientID string, wait time.Duration) {
 
 // left returns the remaining throttle time.
 func (t *throttle) left() (longest time.Duration) {
+	longest = t.tenants.Wait()
 	for k := range t.mutes {
 		m := t.mutes[k].Load()
 		if m == nil {
@@ -164,7 +167,11 @@ func (t *throttle) hold() error {
 			return fmt.Errorf("%w: held by a quota for longer than a connection may be idle", os.ErrDeadlineExceeded)
 		}
 		changed := t.manager.Changed() // before the wait is computed, so that no change is missed
-		begun, timer := time.Now(), time.NewTimer(min(t.left(), idle))
+		wait := min(t.left(), idle)
+		if t.tenants.Wait() > 0 {
+			wait = min(wait, time.Second) // Nothing signals that the limit of a tenant has been raised.
+		}
+		begun, timer := time.Now(), time.NewTimer(wait)
 		select {
 		case <-timer.C:
 		case <-changed:
@@ -213,6 +220,9 @@ func millisOf(d time.Duration) int32 {
 // fetch lowers the MaxBytes of a fetch to the client's remaining quota. It reports whether the response must
 // be empty.
 func (t *throttle) fetch(r *protocol.Request) (empty bool) {
+	if t.tenants.Wait() > 0 {
+		return true
+	}
 	if !t.manager.Has(quotas.ConsumerByteRate) {
 		return false
 	}

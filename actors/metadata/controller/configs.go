@@ -35,6 +35,9 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		if err = changeCopy(tail, resource.topic.Copy, next, wantedCopy(r.Changes)); err == nil {
 			err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
 		}
+		if err == nil {
+			err = p.checkBounds(tail, resource.name, resource.topic, next)
+		}
 		if err == nil && guard != nil {
 			err = checkGuardedConfigs(guard, p.layers(tail), resource.current, next)
 		}
@@ -47,6 +50,8 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	case r.Broker == image.LossBroker: // The image interprets the change.
 	case r.Broker == image.MirrorBroker:
 		err = checkMirrors(tail, next, r.Changes)
+	case r.Broker == image.TenantBroker:
+		err = checkTenants(tail, next, r.Changes)
 	case r.Broker == image.MirroredAccessBroker:
 	default:
 		if gaps, set := resource.current[kafkaconfig.RegistryIDGaps]; set && r.Replace {
@@ -148,6 +153,8 @@ func resourceOf(tail *image.Image, r AlterConfig) (resource, error) {
 			current = tail.Policy()
 		case image.MirrorBroker:
 			current = image.StoredMirrors(tail)
+		case image.TenantBroker:
+			current = image.StoredTenants(tail)
 		case image.MirroredAccessBroker:
 			current = image.MirroredAccess(tail)
 		}

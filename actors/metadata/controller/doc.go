@@ -43,6 +43,8 @@
 // shrinks the ISR; each partition's Raft group does both. formats.go says which commands raise the format of
 // the metadata, and so have to wait for the end of a rolling upgrade.
 //
+// tenants.go validates tenants, and holds every topic to the partitions and bounds of its tenant.
+//
 // The system topics are guarded against deletion, more partitions and harmful configs: see GuardOf.
 //
 // Errors are *protocol.Error with the code and the message of Kafka's controller.

@@ -29,6 +29,8 @@ func raiseFormat(tail *image.Image, command *metadatapb.Command) error {
 // neededFormat returns the format that a program has to read in order to act on a command, or 0.
 func neededFormat(tail *image.Image, command *metadatapb.Command) int32 {
 	switch {
+	case len(command.GetAlterConfig().GetSet()) > 0 && configures(command, image.TenantBroker):
+		return image.TenantFormat
 	case kafkaconfig.IsQueue(command.GetAlterConfig().GetSet()),
 		kafkaconfig.IsQueue(command.GetCreateTopic().GetConfigs()):
 		return image.QueueFormat
@@ -60,8 +62,14 @@ func skipsOffsets(command *metadatapb.Command) bool {
 func copies(command *metadatapb.Command) bool {
 	alter := command.GetAlterConfig()
 	return alter.GetSet()[image.CopyConfig]+command.GetCreateTopic().GetConfigs()[image.CopyConfig] != "" ||
-		alter.GetResource() == metadatapb.Resource_RESOURCE_BROKER &&
-			alter.GetName() == strconv.Itoa(int(image.MirrorBroker))
+		configures(command, image.MirrorBroker)
+}
+
+// configures reports whether a command changes the configs of a broker.
+func configures(command *metadatapb.Command, broker int32) bool {
+	alter := command.GetAlterConfig()
+	return alter.GetResource() == metadatapb.Resource_RESOURCE_BROKER &&
+		alter.GetName() == strconv.Itoa(int(broker))
 }
 
 // protects reports whether a program that ignored a command would delete records, let clients in, lower

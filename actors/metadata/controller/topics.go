@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -23,11 +24,16 @@ func (p *Planner) createTopic(tail *image.Image, r CreateTopic) (*metadatapb.Com
 	if err != nil {
 		return nil, err
 	}
+	r.Configs = p.withBoundedDefaults(tail, r)
 	configs, err := p.topicConfigs(tail, r)
 	if err != nil {
 		return nil, err
 	}
 	partitions, err := p.placeTopic(tail, r)
+	if err == nil {
+		err = cmp.Or(p.checkBounds(tail, r.Name, nil, configs),
+			admitPartitions(tail, r.Name, configs, len(partitions)))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -170,6 +176,9 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 		return nil, refuse(protocol.PolicyViolation, "Excessively large number of partitions per request.")
 	}
 	partitions, err := p.placeMore(tail, topic, r)
+	if err == nil {
+		err = admitPartitions(tail, topic.Name, topic.Configs, len(partitions))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -148,6 +148,11 @@ func (i *Image) alterBrokerConfig(c *metadatapb.AlterConfig) (Event, error) {
 		i.alterLosses(c.GetSet())
 		return BrokerConfigured{Broker: LossBroker}, nil
 	}
+	if int32(broker) == TenantBroker {
+		if err := i.alterTenants(c.GetSet(), c.GetRemove()); err != nil {
+			return nil, err
+		}
+	}
 	configs := altered(i.brokerConfigs[int32(broker)], c)
 	if configs == nil {
 		i.brokerConfigs = without(i.brokerConfigs, int32(broker))

@@ -10,6 +10,7 @@ const (
 	MirrorFormat    = 11 // mirrors and CopyConfig
 	SalvageFormat   = 12 // Partition.Skips and Partition.Truncation
 	QueueFormat     = 13 // topics that are work queues; copies of finished ranges wait for it too
+	TenantFormat    = 14 // tenants
 )
 
 // Format returns the metadata format that a broker has to read in order to register. It is 0 until the first

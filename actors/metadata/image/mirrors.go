@@ -19,7 +19,7 @@ const (
 )
 
 // IsReservedBroker reports whether a broker id stands for something else that the metadata stores as configs.
-func IsReservedBroker(id int32) bool { return id >= MirroredAccessBroker }
+func IsReservedBroker(id int32) bool { return id >= TenantBroker }
 
 // Mirror makes this cluster follow another one. Its topics name it in their Copy.
 type Mirror struct {

@@ -136,6 +136,11 @@ func (i *Image) restoreBrokers(s *metadatapb.Snapshot) error {
 			set(&i.brokerConfigs, configs.GetBroker(), restored)
 		}
 	}
+	if stored := StoredTenants(i); stored != nil {
+		if err := i.alterTenants(stored, nil); err != nil {
+			return corrupt("%v", err)
+		}
+	}
 	for _, expected := range s.GetExpected() {
 		if expected.GetId() < 0 || i.brokers[expected.GetId()] != nil {
 			return corrupt("broker %d expected and registered", expected.GetId())

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
@@ -60,6 +61,21 @@ func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pen
 	}
 	w.minBytes, w.hardlyWaits = min(int(r.MinBytes), w.limits.maxBytes), w.maxWait < shortWait
 	return w
+}
+
+// limitToTenants lowers the size of the response to what the tenants of its topics have left of their throughput.
+func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
+	if !account.IsNeeded() {
+		return
+	}
+	topic := ""
+	for i := range w.items {
+		if replica := w.items[i].replica; replica != nil && replica.Topic != topic {
+			topic = replica.Topic
+			w.limits.maxBytes = min(w.limits.maxBytes, account.MayFetch(topic))
+		}
+	}
+	w.minBytes = min(w.minBytes, w.limits.maxBytes)
 }
 
 // readPartitions reads all partitions and reports whether the fetch can complete.

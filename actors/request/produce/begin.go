@@ -139,6 +139,9 @@ func (b *planner) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceRespons
 			b.gather.refuse(refOf(replica), one, err)
 			continue
 		}
+		if placed, exists := described.Partition(p.Partition); exists && b.client.Tenants.IsNeeded() {
+			b.client.Tenants.Produced(described.Name, len(p.Records), len(placed.Replicas))
+		}
 		b.propose(replica, p.Records, one)
 	}
 }
@@ -171,7 +174,10 @@ func (b *planner) find(name string, described *image.Topic) (found *partition.To
 	if described == nil {
 		return found, nil
 	}
-	return found, controller.CheckWritable(b.env.GuardOf(b.env.Image(), described))
+	if err := controller.CheckWritable(b.env.GuardOf(b.env.Image(), described)); err != nil {
+		return nil, err
+	}
+	return found, b.env.CheckStorage(described)
 }
 
 // ready returns an error if the replica cannot accept an append: this node is not its leader, its disk is

@@ -179,6 +179,9 @@ func (a *Actor) acquire(one *sessionPartition) bool {
 		a.fail(one, code)
 		return false
 	}
+	if topic := a.env.Image().TopicByID(one.Topic); topic != nil && a.client.Tenants.IsNeeded() {
+		w.limits.MaxBytes = min(w.limits.MaxBytes, a.client.Tenants.MayFetch(topic.Name))
+	}
 	one.ready, one.bytes = false, 0
 	w.acquiring = one
 	a.routeTo(one).Call(a.self, 0, func(replyTo kit.Address) kit.Request {

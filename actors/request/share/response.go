@@ -31,8 +31,10 @@ func (a *Actor) respond(c *kit.Context, w *pendingRequest) {
 		case replica == nil:
 		case one.region.Length > 0:
 			replica.Sent(one.region, one.ranges[0].First)
+			a.client.Tenants.Fetched(replica.Topic, one.region.Length)
 		case one.jobs != nil:
 			replica.SentJobs(len(one.jobs), window.Count(one.ranges))
+			a.client.Tenants.Fetched(replica.Topic, int64(len(one.jobs)))
 		}
 	}
 	conn.Tell(fetch.NewDone(w.slot, w.frame(endpoints)))

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -31,6 +32,8 @@ type notice struct {
 
 	MaxReplicas int  `json:"max_replicas,omitempty"` // see Reporter.maxReplicas
 	IsCopy      bool `json:"is_copy,omitempty"`      // see Reporter.isCopy
+
+	Tenants map[string]quota.Counts `json:"tenants,omitempty"`
 }
 
 // exchange sends the findings of this node to its peers, and keeps theirs. It runs on timers, so that no
@@ -47,10 +50,11 @@ type exchange struct {
 
 	sending   sync.Mutex // keeps the notices in order, and guards the following fields
 	sent      []byte
-	sentTo    []uint64 // the instances of the peers that were linked then
-	unchanged int      // rounds since then
-	unsettled int      // rounds; see settleRounds
-	found     int      // the Count of the last findings
+	sentTo    []uint64                // the instances of the peers that were linked then
+	unchanged int                     // rounds since then
+	unsettled int                     // rounds; see settleRounds
+	found     int                     // the Count of the last findings
+	tenants   map[string]quota.Counts // see observeTenants
 }
 
 // Start begins to share the findings of this node, and to store its reports of loss through the metadata
@@ -84,6 +88,7 @@ func (r *Reporter) scheduleRound(metadata kit.Address) {
 		r.transactions.observe(r.Table, r.Now())
 		r.observeShares()
 		r.observeCapacity()
+		r.observeTenants()
 		r.share(1)
 		r.watchMetadata()
 		r.watchProblems()
@@ -126,7 +131,7 @@ func (r *Reporter) share(rounds int) {
 	}
 	stop := e.turn.advance(rounds)
 	stop.NotServing = r.state.Load().NotReady != nil
-	own := notice{findings, r.Peers.Self().Hello().Instance, stop, r.Account.MaxReplicas(), r.isCopy()}
+	own := notice{findings, r.Peers.Self().Hello().Instance, stop, r.Account.MaxReplicas(), r.isCopy(), e.tenants}
 	body, _ := json.Marshal(own) // It has only plain values.
 	e.unchanged += rounds
 	if e.unchanged < resendRounds && bytes.Equal(body, e.sent) && slices.Equal(instances, e.sentTo) {

@@ -34,6 +34,8 @@ func (r *Reporter) Describe(to chan<- *prometheus.Desc) {
 	to <- replicasMetric
 	to <- transactionAgeMetric
 	to <- growingMetric
+	to <- tenantUsageMetric
+	to <- tenantLimitMetric
 }
 
 // diagnosed returns the status with its list of problems.
@@ -51,6 +53,7 @@ func (r *Reporter) Collect(to chan<- prometheus.Metric) {
 	}
 	to <- prometheus.MustNewConstMetric(transactionAgeMetric, prometheus.GaugeValue,
 		r.transactions.oldestAge().Seconds())
+	r.collectTenants(to)
 	sorting, compaction := r.backlogAlarms()
 	gauge(growingMetric, len(sorting), workSorting)
 	gauge(growingMetric, len(compaction), workCompaction)

@@ -83,7 +83,7 @@ func (r *Reporter) clusterAlarms(i *image.Image, drift []string) []admin.Alarm {
 	differing := admin.AlarmOf(events.SettingsDiffer)
 	alarms := slices.Concat(
 		differing.For(listenerProblems(i.Brokers(), r.Policy.State().HasProblem)...), differing.For(drift...),
-		admin.AlarmOf(events.UnusableACL).For(aclProblems(i.ACLs())...),
+		admin.AlarmOf(events.UnusableACL).For(aclProblems(i.ACLs())...), r.tenantAlarms(i),
 	)
 	health := r.backupHealth(i)
 	if health == nil {

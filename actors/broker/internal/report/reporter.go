@@ -24,6 +24,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
 	"github.com/chronik-go/chronik/actors/partition/mover"
+	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/events"
 	"github.com/chronik-go/chronik/raftactor"
@@ -71,6 +72,7 @@ type Reporter struct {
 	Backup        atomic.Pointer[backup.Health] // nil on a node without a bucket
 	Plan          reconciler.Latest
 	Elections     Elections
+	Tenants       *quota.Tenants
 
 	state           atomic.Pointer[State]
 	adminURL        atomic.Value

@@ -203,6 +203,8 @@ func (a *Actor) checkTopic(s Settings, topic *image.Topic) error {
 		return errNoTopic
 	case topic != nil && !strings.EqualFold(a.options.Layers(topic).TopicValue(EnabledTopic), "true"):
 		return errNotEnabled
+	case topic != nil && a.options.CheckStorage != nil:
+		return a.options.CheckStorage(topic)
 	}
 	return nil
 }

@@ -15,18 +15,19 @@ import (
 
 // Options configure the dead-letter queue writer.
 type Options struct {
-	Node     int32
-	Image    func() *image.Image
-	Layers   func(topic *image.Topic) kafkaconfig.Layers // returns the config layers of a topic
-	Settings func(group string) Settings
-	Replicas *partition.Table
-	Leaders  *partition.Leaders // nil: there are no other nodes
-	Links    link.Links
-	Metadata kit.Address
-	Low      func(*partition.Replica) bool // whether its disk is too full for writes
-	Pause    time.Duration                 // backoff before the first retry; 0 means one second
-	Metrics  *Metrics
-	Log      zerolog.Logger
+	Node         int32
+	Image        func() *image.Image
+	Layers       func(topic *image.Topic) kafkaconfig.Layers // returns the config layers of a topic
+	Settings     func(group string) Settings
+	Replicas     *partition.Table
+	Leaders      *partition.Leaders // nil: there are no other nodes
+	Links        link.Links
+	Metadata     kit.Address
+	Low          func(*partition.Replica) bool // whether its disk is too full for writes
+	CheckStorage func(*image.Topic) error      // refuses a topic whose tenant is full; may be nil
+	Pause        time.Duration                 // backoff before the first retry; 0 means one second
+	Metrics      *Metrics
+	Log          zerolog.Logger
 }
 
 // Settings are the group and broker configs of a dead-letter queue.

@@ -23,6 +23,7 @@ const (
 	DenyRule     Reason = "deny_rule"
 	TrustedTopic Reason = "trusted_topic"
 	AllowRule    Reason = "allow_rule"
+	TenantMember Reason = "tenant_member"
 	OpenUnruled  Reason = "open_unruled"
 	NoRule       Reason = "no_rule"
 )
@@ -46,6 +47,8 @@ func (s Set) Decide(q Question, on Resource, unruled bool) Decision {
 	switch m := s.cachedMatch(query{Question: q, on: on}); {
 	case m.denied():
 		return Decision{Reason: DenyRule, Rule: m.rule}
+	case m.rule == nil && m.byTenant:
+		return Decision{Allowed: true, Reason: TenantMember}
 	case m.rule == nil && (m.ruled || !unruled):
 		return Decision{Reason: NoRule}
 	case ChangesTrustedTopic(q.Operation, on) && !s.mayChangeTrustedTopic(q, m.rule, unruled):
@@ -66,7 +69,11 @@ func Probe(kind ResourceType) Resource { return Resource{kind, probeName} }
 // AllowsSome reports whether the client may use at least one possible resource of a type, whatever its name
 // (KIP-679): an ACL allows one, and none denies all resources that this one covers.
 func (s Set) AllowsSome(q Question, kind ResourceType) bool {
-	return s.Allows(q, Probe(kind), false) || s.cachedMatch(query{q, Resource{Type: kind}, true}).rule != nil
+	if s.Allows(q, Probe(kind), false) {
+		return true
+	}
+	m := s.cachedMatch(query{q, Resource{Type: kind}, true})
+	return m.rule != nil || m.byTenant
 }
 
 // DependsOnHost reports whether a host-specific ACL covers the principal, operation and resource, whatever
@@ -87,8 +94,9 @@ func (s Set) DependsOnHost(q Question, on Resource) (depends bool) {
 
 // match is the result of looking up the ACLs for a Question.
 type match struct {
-	rule  *Binding // A DENY that applies, else an ALLOW that applies, else nil.
-	ruled bool     // The resource has an ACL, for whichever principal.
+	rule     *Binding // A DENY that applies, else an ALLOW that applies, else nil.
+	ruled    bool     // The resource has an ACL, for whichever principal, or a tenant.
+	byTenant bool     // The tenant of the resource allows the operation.
 }
 
 func (m match) denied() bool { return m.rule != nil && m.rule.denies() }

@@ -27,17 +27,19 @@ type query struct {
 }
 
 func (s Set) cachedMatch(q query) (m match) {
-	if s.count == 0 {
+	if s.count == 0 && len(s.Tenants()) == 0 {
 		return match{}
 	}
 	if known, found := s.cache.matches.Load(q); found {
 		return known.(match)
 	}
-	if who := s.cachedSubject(q.Question); q.some {
+	who := s.cachedSubject(q.Question)
+	if q.some {
 		m = s.matchSome(who, q.Operation, q.on.Type)
 	} else {
 		m = s.matchResource(who, q.Operation, q.on)
 	}
+	m = s.matchTenant(m, who, q)
 	s.cache.reserve(len(q.Principal) + len(q.Host) + len(q.on.Name))
 	s.cache.matches.Store(q, m)
 	return m

@@ -12,6 +12,8 @@
 // One DENY outweighs every ALLOW. If neither applies, access is denied. Only for a resource that has no ACL
 // at all, the broker's configuration decides.
 //
+// A tenant counts as ALLOWs for its members and admins on all its resources: see tenants.go.
+//
 // A stored ACL that fails Binding.CheckUsable matches no client, as in Kafka, but its resource has an ACL.
 // Applying such a DENY to all hosts instead would let an upgrade lock out every client and administrator.
 //

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
 )
 
 // Set is the ACLs of a cluster and the members of its groups. It never changes; any goroutine may read it.
@@ -26,6 +28,7 @@ type trees struct {
 	unusable   *radix[*Binding]         // The ACLs that fail CheckUsable, by Binding.key.
 	groups     *radix[*radix[Member]]   // The memberships, by user and then by group.
 	orphaned   *radix[Member]           // The orphaned memberships, by Member.key.
+	tenants    tenants.Set
 }
 
 // treesOf returns a copy of the roots of the set's indexes.

@@ -87,10 +87,11 @@ func Supported() Ranges {
 //	12      recoveries of salvaged partitions; the losses of mirrored partitions;
 //	        preferred racks for leaders are applied
 //	13      the topic configs of work queues are enforced; finished ranges of share groups are copied
+//	14      tenants are enforced
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
-const formatRead = 13
+const formatRead = 14
 
 // OldestFormat is the newest format that the previous release reads. Every member has to read it.
 const OldestFormat = 12

@@ -45,6 +45,12 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 				"Creating a copy takes ClusterAction on the cluster.")
 		}
 		wanted := newTopic(topic, body.ValidateOnly)
+		if groups := wanted.Configs[kafkaconfig.QueueGroups]; groups != nil {
+			err := authorizeNamed(env, client, acl.Topic(topic.Topic), kafkaconfig.QueueGroups, *groups)
+			if err != nil {
+				return common.Change{Name: topic.Topic, Err: err, Done: true}
+			}
+		}
 		if current := env.Image(); !slices.ContainsFunc(topic.Configs, namesOriginal) {
 			if err := controller.CheckNewSystemTopic(current, env.Layers(current, nil), wanted, env.IsOn); err != nil {
 				return common.Change{Name: topic.Topic, Err: err, Done: true}

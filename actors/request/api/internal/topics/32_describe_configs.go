@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -56,6 +57,9 @@ type describedEntry struct {
 }
 
 func (d configDescriber) resource(r kmsg.DescribeConfigsRequestResource) ([]describedEntry, error) {
+	if r.ResourceType == admintag.TenantResource {
+		return d.tenants(r.ResourceName)
+	}
 	on := aclResourceOf(r.ResourceType, r.ResourceName)
 	if code := d.env.Refusal(d.client, acl.DescribeConfigs, on); code != protocol.None {
 		return nil, &protocol.Error{Code: code}

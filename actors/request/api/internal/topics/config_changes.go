@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -38,7 +39,10 @@ func planAlterations(env *request.Env, client request.Client, all []alteration, 
 	duplicates := repeated(keys)
 	items := make([]common.Change, len(all))
 	for i := range all {
-		refused := env.Refusal(client, acl.AlterConfigs, aclResourceOf(all[i].kind, all[i].name))
+		refused := protocol.None
+		if all[i].kind != admintag.TenantResource { // planTenant authorizes by what changes.
+			refused = env.Refusal(client, acl.AlterConfigs, aclResourceOf(all[i].kind, all[i].name))
+		}
 		switch {
 		case refused != protocol.None:
 			items[i] = common.RejectedChange("", refused, "Authorization failed.")
@@ -57,6 +61,15 @@ func planAlteration(env *request.Env, client request.Client, a *alteration, repl
 ) common.Change {
 	if problem := a.malformed(); problem != "" {
 		return common.RejectedChange("", protocol.InvalidRequest, problem)
+	}
+	if a.kind == admintag.TenantResource {
+		return planTenant(env, client, a, validateOnly)
+	}
+	for _, one := range a.changes {
+		err := authorizeNamed(env, client, aclResourceOf(a.kind, a.name), one.Name, one.Value)
+		if err != nil && (one.Operation == controller.Set || one.Operation == controller.Append) {
+			return common.Change{Err: err, Done: true}
+		}
 	}
 	if err := a.restrictCopy(env, client); err != nil { // It relies on each config being named once.
 		return common.Change{Err: err, Done: true}
