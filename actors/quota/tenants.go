@@ -91,6 +91,16 @@ func (l *Tenants) IsFull(t *tenants.Tenant) bool {
 	return u.stored.Load()+u.written.Load() >= t.Storage
 }
 
+// Stored counts bytes that no producer has written, with all replicas, until the next Update measures them.
+func (l *Tenants) Stored(topic string, bytes int) {
+	if l == nil {
+		return
+	}
+	if t := l.read().OfTopic(topic); t != nil {
+		l.use(t.Name).written.Add(int64(bytes))
+	}
+}
+
 // Complete returns the usage of a tenant with its storage and its throughput.
 func (l *Tenants) Complete(t *tenants.Tenant, usage tenants.Usage) tenants.Usage {
 	if l == nil {

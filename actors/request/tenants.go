@@ -4,6 +4,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
+	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -16,15 +17,30 @@ func (e *Env) MayInTenant(c Client, operation acl.Operation, t *tenants.Tenant) 
 
 // TenantStatus returns a tenant with its usage.
 func (e *Env) TenantStatus(t *tenants.Tenant) tenants.Status {
-	return tenants.Status{Tenant: *t, Usage: e.Tenants.Complete(t, image.CountTopics(e.Image(), t))}
+	usage := e.Tenants.Complete(t, image.CountTopics(e.Image(), t))
+	return tenants.Status{Tenant: *t, Usage: usage, Mirror: image.MirrorOfTenant(e.Image(), t)}
 }
 
-// CheckStorage returns a retriable error if the tenant of a topic has used up its storage.
-func (e *Env) CheckStorage(topic *image.Topic) error {
-	t := image.Tenants(e.Image()).OfTopic(topic.Name)
-	if t == nil || topic.Copy.CopiesFor(t) || !e.Tenants.IsFull(t) {
+// FetchAccount returns the account that is charged with the fetches of client c, or nil for a standby. A
+// throttle would hold up all topics on its connection. Anybody can choose the client id, so it counts only
+// with one of the permissions on the cluster that a mirror has for cuts and for users.
+func (e *Env) FetchAccount(c Client) *quota.TenantAccount {
+	if c.ID == MirrorClientID && (e.May(c, acl.ClusterAction, acl.Cluster) || e.May(c, acl.Alter, acl.Cluster)) {
 		return nil
 	}
-	return protocol.Errorf(protocol.KafkaStorageError, "the tenant %s has used up its storage of %s", t.Name,
-		show.Bytes(t.Storage))
+	return c.Tenants
+}
+
+// CheckStorage returns an error if the tenant of a topic has used up its storage. It is retriable except for an
+// import, which suspends retention and so would wait in vain.
+func (e *Env) CheckStorage(topic *image.Topic) error {
+	t := image.Tenants(e.Image()).OfTopic(topic.Name)
+	if t == nil || !e.Tenants.IsFull(t) || topic.Copy.CopiesFor(e.Image(), t) {
+		return nil
+	}
+	code := protocol.KafkaStorageError
+	if topic.Copy.Is(image.Importing) {
+		code = protocol.PolicyViolation
+	}
+	return protocol.Errorf(code, "the tenant %s has used up its storage of %s", t.Name, show.Bytes(t.Storage))
 }

@@ -91,7 +91,7 @@ func checkTenant(all tenants.Set, name string, t *tenants.Tenant) error {
 func limitingTenant(tail *image.Image, topic string, configs map[string]string) *tenants.Tenant {
 	t := image.Tenants(tail).OfTopic(topic)
 	if value, isCopy := configs[image.CopyConfig]; t != nil && isCopy {
-		if state, _ := image.ParseCopy(value); state.CopiesFor(t) { // changeCopy refuses a malformed one.
+		if state, _ := image.ParseCopy(value); state.CopiesFor(tail, t) { // changeCopy refuses a malformed one.
 			return nil
 		}
 	}
@@ -121,7 +121,7 @@ func (p *Planner) withBoundedDefaults(tail *image.Image, r CreateTopic) map[stri
 	}
 	configs := map[string]*string{}
 	for name, bound := range t.Bounds {
-		if value, isSet := p.topicNumber(tail, nil, name); isSet && bound.Nearest(value) != value {
+		if value, isSet := topicNumber(p.layers(tail), nil, name); isSet && bound.Nearest(value) != value {
 			configs[name] = new(strconv.FormatInt(bound.Nearest(value), 10))
 		}
 	}
@@ -133,13 +133,23 @@ func (p *Planner) withBoundedDefaults(tail *image.Image, r CreateTopic) map[stri
 // the topic has already may stay. current is nil for a new topic.
 func (p *Planner) checkBounds(tail *image.Image, name string, current *image.Topic, next image.Configs) error {
 	t := limitingTenant(tail, name, next)
+	if current != nil && current.Configs[image.CopyConfig] == next[image.CopyConfig] {
+		t = image.Tenants(tail).OfTopic(name) // A client asks, since a mirror also renews the copy state.
+	}
 	if t == nil {
 		return nil
 	}
+	return CheckBounds(t, name, p.layers(tail), current, next)
+}
+
+// CheckBounds is checkBounds for a given tenant and the defaults in layers.
+func CheckBounds(t *tenants.Tenant, name string, layers kafkaconfig.Layers, current *image.Topic,
+	next image.Configs,
+) error {
 	for _, config := range slices.Sorted(maps.Keys(t.Bounds)) {
-		value, isSet := p.topicNumber(tail, next, config)
+		value, isSet := topicNumber(layers, next, config)
 		if current != nil {
-			before, _ := p.topicNumber(tail, current.Configs, config)
+			before, _ := topicNumber(layers, current.Configs, config)
 			isSet = isSet && before != value
 		}
 		if bound := t.Bounds[config]; isSet && bound.Nearest(value) != value {
@@ -151,8 +161,7 @@ func (p *Planner) checkBounds(tail *image.Image, name string, current *image.Top
 }
 
 // topicNumber returns the value that is in effect for a topic with these configs.
-func (p *Planner) topicNumber(tail *image.Image, configs image.Configs, name string) (_ int64, isSet bool) {
-	layers := p.layers(tail)
+func topicNumber(layers kafkaconfig.Layers, configs image.Configs, name string) (_ int64, isSet bool) {
 	layers.Topic = configs
 	value, err := strconv.ParseInt(strings.TrimSpace(layers.TopicValue(name)), 10, 64)
 	return value, err == nil

@@ -3,15 +3,17 @@ package image
 import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// Logins are the users, memberships and quotas of a cluster, as a standby cluster gets them in JSON.
+// Logins are the users, memberships, quotas and tenants of a cluster, as a standby cluster gets them in JSON.
 // Delegation tokens and the cluster's secret are not among them.
 type Logins struct {
 	Users   []Login      `json:"users"`
 	Members []Membership `json:"members"`
 	Quotas  []Limits     `json:"quotas"`
+	Tenants tenants.Set  `json:"tenants,omitempty"`
 }
 
 // Login is the credential of a user for one mechanism.
@@ -34,6 +36,7 @@ type Limits struct {
 
 // LoginsOf returns the logins of a cluster.
 func LoginsOf(i *Image) (all Logins) {
+	all.Tenants = Tenants(i)
 	for key, credential := range i.Users().All() {
 		all.Users = append(all.Users, Login{key, credential})
 	}

@@ -58,5 +58,30 @@ func (i *Image) alterTenants(set map[string]string, remove []string) error {
 	return nil
 }
 
-// CopiesFor reports whether a topic with this copy state follows the mirror that has copied its tenant.
-func (c *Copy) CopiesFor(t *tenants.Tenant) bool { return c.Follows() && c.Mirror == t.Mirror }
+// TenantRecord names the entry of MirroredAccess that has the digests of a tenant as a mirror has copied it.
+// With another prefix it is another tenant, since it covers other topics.
+func TenantRecord(mirror string, t *tenants.Tenant) string {
+	return mirror + "/login/" + t.Name + ":" + t.Prefix
+}
+
+// IsCopiedBy reports whether a tenant is as a mirror has copied it. Any change in this cluster ends that.
+func IsCopiedBy(i *Image, mirror string, t *tenants.Tenant) bool {
+	digests := MirroredAccess(i)[TenantRecord(mirror, t)]
+	return digests != "" && strings.Contains(digests, t.Digest())
+}
+
+// MirrorOfTenant returns the name of the mirror that keeps a tenant as its source has it, or "".
+func MirrorOfTenant(i *Image, t *tenants.Tenant) string {
+	for _, mirror := range Mirrors(i) {
+		if !mirror.Ended && IsCopiedBy(i, mirror.Name, t) {
+			return mirror.Name
+		}
+	}
+	return ""
+}
+
+// CopiesFor reports whether a topic with this copy state follows the mirror that has copied its tenant. The
+// source enforces the limits of such a topic, so this cluster refuses the mirror nothing.
+func (c *Copy) CopiesFor(i *Image, t *tenants.Tenant) bool {
+	return c.Follows() && IsCopiedBy(i, c.Mirror, t)
+}

@@ -128,7 +128,7 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 		a.complete(c, w)
 		return
 	}
-	w.limitToTenants(a.client.Tenants)
+	w.limitToTenants(a.env.FetchAccount(a.client))
 	defer w.release() // after a crash, too: onStopping knows only the fetches that wait
 	w.request += partitionCost * int64(w.partitions)
 	ready := a.read(c, w)
@@ -349,7 +349,7 @@ func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
 			one.replica.SentToConsole(one.region, one.offset)
 		default:
 			one.replica.Sent(one.region, one.offset)
-			a.client.Tenants.Fetched(one.replica.Topic, one.region.Length)
+			a.env.FetchAccount(a.client).Fetched(one.replica.Topic, one.region.Length)
 			a.sessions.shared.countCrossRack(w.limits.rack, one.region.Length)
 		}
 	}

@@ -113,9 +113,13 @@ func printWritten(s *session.Session, written *jobs.Written) error {
 
 // contents says what a backup has.
 func contents(one *jobs.Summary) string {
-	return fmt.Sprintf("%s (%s tiered) with %s, %s, %s, %s, %s", counted(one.Topics, "topic"),
+	text := fmt.Sprintf("%s (%s tiered) with %s, %s, %s, %s, %s", counted(one.Topics, "topic"),
 		show.Count(int64(one.Tiered)), counted(one.Partitions, "partition"), counted(one.Groups, "group"),
 		counted(one.Users, "user"), counted(one.ACLs, "ACL"), counted(one.Quotas, "quota"))
+	if one.Tenants > 0 {
+		text += ", " + counted(one.Tenants, "tenant")
+	}
+	return text
 }
 
 // gaps describes the partitions and groups that did not respond during a backup.

@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -231,6 +232,8 @@ func (c *cluster) probe(ctx context.Context, topic string) error {
 			probeErr = nil
 		case errors.Is(err, kerr.InvalidRecord):
 			probeErr = errUnsupported
+		case errors.Is(err, kerr.KafkaStorageError) && topic != StateTopic: // Its tenant may be full for good.
+			probeErr = err
 		default:
 			return err
 		}
@@ -256,9 +259,6 @@ func (c *cluster) addPartitions(ctx context.Context, topic string, partitions in
 			return err
 		}
 		answers, err := c.admin.UpdatePartitions(ctx, partitions, topic)
-		if err == nil {
-			err = answers.Error()
-		}
-		return err
+		return cmp.Or(err, ops.Refused(answers[topic].Err, answers[topic].ErrMessage))
 	})
 }

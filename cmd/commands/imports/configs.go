@@ -181,8 +181,9 @@ func (c *cluster) lacksRegistryFor(ctx context.Context, key, value string) (bool
 	return admintag.FindRegistry(&response.UnknownTags) == "", nil
 }
 
-// trialName returns the name of a topic that does not exist and is never created.
-func trialName() string { return "chronik-import-trial-" + rand.Text() }
+// trialName returns the name of a topic that does not exist and is never created. No tenant's prefix begins
+// with an underscore.
+func trialName() string { return "_chronik-import-trial-" + rand.Text() }
 
 func (c *cluster) alter(ctx context.Context, topic string, changes []kadm.AlterConfig) error {
 	answers, err := c.admin.AlterTopicConfigs(ctx, changes, topic)

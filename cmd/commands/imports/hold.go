@@ -63,7 +63,7 @@ func (r *run) hold(ctx context.Context, topic *work) (err error) {
 	if topic.State == isNew {
 		err = r.create(ctx, topic)
 		topic.held = err == nil
-	} else {
+	} else if err = r.checkBounds(ctx, topic); err == nil {
 		topic.held = true // A request that fails may have been applied.
 		err = r.to.changePhase(ctx, topic.Name, append(configChanges(topic.own, topic.found), beginImport))
 	}
@@ -74,6 +74,28 @@ func (r *run) hold(ctx context.Context, topic *work) (err error) {
 	next := topic.snapshot()
 	next.Configs = rules.Merged(topic.Configs, topic.imported)
 	return r.save(ctx, state{r.topicKey(topic.Name): next})
+}
+
+// checkBounds refuses a topic whose tenant does not allow the configs that release would give it. The topic
+// would stay held otherwise, without any retention.
+func (r *run) checkBounds(ctx context.Context, topic *work) error {
+	changes := configChanges(r.finalConfigs(topic), topic.found)
+	if len(changes) == 0 {
+		return nil
+	}
+	answers, _ := r.to.admin.ValidateAlterTopicConfigs(ctx, changes, topic.Name) // release reports the rest.
+	if len(answers) == 0 || !errors.Is(answers[0].Err, kerr.PolicyViolation) {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", r.to.role, ops.Refused(answers[0].Err, answers[0].ErrMessage))
+}
+
+// finalConfigs returns the configs that a topic has after the import.
+func (r *run) finalConfigs(topic *work) map[string]string {
+	if !r.wants(configsPart) {
+		return topic.own
+	}
+	return rules.Merged(r.destination(topic).OperatorConfigs(), topic.Configs)
 }
 
 func (r *run) create(ctx context.Context, topic *work) error {
@@ -99,11 +121,11 @@ func (r *run) release(ctx context.Context, topic *work) error {
 	if topic.Name == registry.Topic && !r.schemasCopied {
 		return errRegistryIncomplete
 	}
-	next, final := topic.snapshot(), topic.own
+	next := topic.snapshot()
 	if r.wants(configsPart) {
-		next.Configs, final = topic.Configs, rules.Merged(r.destination(topic).OperatorConfigs(), topic.Configs)
+		next.Configs = topic.Configs
 	}
-	changes := append(configChanges(final, topic.found, topic.own), finishImport)
+	changes := append(configChanges(r.finalConfigs(topic), topic.found, topic.own), finishImport)
 	if err := r.to.changePhase(ctx, topic.Name, changes); err != nil {
 		return err
 	}

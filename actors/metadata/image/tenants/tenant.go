@@ -1,6 +1,8 @@
 package tenants
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -26,9 +28,6 @@ type Tenant struct {
 	// Version is the version of the metadata that has stored this state. A change names the version that it
 	// replaces, or 0 for a new tenant, so that it overwrites no other change.
 	Version uint64 `json:"version,omitempty"`
-	// Mirror names the mirror that has copied the tenant. The source enforces the limits of the topics that
-	// follow this mirror, so this cluster does not refuse them.
-	Mirror string `json:"mirror,omitempty"`
 
 	// Members are principals such as User:ann and Group:payments. They read, write and create.
 	Members []string `json:"members,omitempty"`
@@ -56,12 +55,21 @@ type Usage struct {
 type Status struct {
 	Tenant
 	Usage Usage `json:"usage"`
+	// Mirror names the mirror that keeps the tenant as its source has it.
+	Mirror string `json:"mirror,omitempty"`
 }
 
 // String returns the stored form.
 func (t Tenant) String() string {
 	text, _ := json.Marshal(t) // It has only plain values.
 	return string(text)
+}
+
+// Digest identifies the state of a tenant in any cluster, so it leaves out the version.
+func (t Tenant) Digest() string {
+	t.Version = 0
+	sum := sha256.Sum256([]byte(t.String()))
+	return hex.EncodeToString(sum[:12])
 }
 
 // Parse reads the stored form. It refuses unknown fields, which could be limits of a later release.

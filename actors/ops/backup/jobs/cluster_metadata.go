@@ -64,6 +64,9 @@ func settingsOf(i *image.Image) *manifest.Manifest {
 		}
 		m.Quotas = append(m.Quotas, quota)
 	}
+	for _, t := range image.Tenants(i) {
+		m.Tenants = append(m.Tenants, []byte(t.String()))
+	}
 	return m
 }
 

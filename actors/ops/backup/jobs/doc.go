@@ -34,6 +34,7 @@
 //	plan       plan again, since the former owner may have written until it was fenced
 //	choice     store the backup's name next to the backups (choice.go)
 //	access     restore producer ids, defaults, users, ACLs and quotas before there is data to protect
+//	tenants    restore their prefixes, and the rest as soon as their topics exist (tenants.go)
 //	policy     restore the settings of the cluster that no file has carried (policy.go)
 //	topics     create topics with their old ids; package tier makes the partitions adopt their segments
 //	records    the leaders load the chunks while the topics are closed to clients (pending.go), and

@@ -50,7 +50,7 @@ func (r *restore) planPolicy(ctx context.Context, p *planner) error {
 	r.noteAll("These settings of the cluster were in no file, and come back", plan.Restored)
 	r.noteAll("These settings do not come back; config set applies them", plan.Skipped)
 	r.noteAll("These settings protect less than in the old cluster", plan.Weaker)
-	if len(p.backup.ACLs) > 0 && !plan.State.Config.Access.ACLs {
+	if len(p.backup.ACLs)+len(p.backup.Tenants) > 0 && !plan.State.Config.Access.ACLs {
 		r.note("This node does not enforce ACLs, so those of the backup have no effect until access.acls is on.")
 	}
 	return nil

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,6 +64,9 @@ func (r *restore) plan(ctx context.Context) error {
 		if err := r.planCopies(ctx, p.object); err != nil {
 			return err
 		}
+	}
+	if err := cmp.Or(r.planTenants(i), r.checkLimits(i, p.layers)); err != nil {
+		return err
 	}
 	if err := r.planOffsetGaps(ctx); err != nil {
 		return err

@@ -19,8 +19,8 @@ import (
 // runCopying is run for those two.
 func (r *restore) runCopying(ctx context.Context) error {
 	// Share groups take no positions for a closed topic.
-	err := inOrder(ctx, r.skipSchemaIDs, r.restoreAccess, r.restorePolicy, r.suspendRetention,
-		r.createTopics, r.restoreConfigs,
+	err := inOrder(ctx, r.skipSchemaIDs, r.restoreAccess, r.restoreTenants, r.restorePolicy, r.suspendRetention,
+		r.createTopics, r.restoreTenants, r.restoreConfigs,
 		r.loadRecords, r.commitConsumerGroups, r.openTopics)
 	if err != nil {
 		return errResumable(err)

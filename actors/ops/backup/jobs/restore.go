@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/protocol"
@@ -73,6 +74,7 @@ type restore struct {
 	backup    *manifest.Manifest // empty if none is used
 	report    *Report
 	firstUser firstUserPlan
+	tenants   tenants.Set // those of the backup that come back
 
 	inventories []*inventory // of all partitions of the report, in their order
 	cuts        sync.Map     // the results of firstLater, since backups share most of their objects
@@ -174,7 +176,7 @@ func (r *restore) run(ctx context.Context) error {
 		}
 	}
 	return inOrder(ctx, r.recordChoice, r.skipSchemaIDs,
-		r.restoreAccess, r.restorePolicy, r.suspendRetention, r.createTopics,
+		r.restoreAccess, r.restoreTenants, r.restorePolicy, r.suspendRetention, r.createTopics, r.restoreTenants,
 		r.restoreConfigs, r.loadRecords, r.openTopics, r.awaitPartitions, r.commitConsumerGroups,
 		r.commitShareGroups, r.settle)
 }

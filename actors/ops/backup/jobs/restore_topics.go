@@ -40,6 +40,9 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if err := checkTopics(i, r.report.Topics, r.newPlanner(i).layers); err != nil {
 		return nil, err
 	}
+	if err := r.checkLimits(i, r.newPlanner(i).layers); err != nil {
+		return nil, err
+	}
 	if err := r.addNewestSchemas(ctx); err != nil {
 		return nil, err
 	}

@@ -26,6 +26,7 @@ type Summary struct {
 	ACLs       int `json:"acls"`
 	Members    int `json:"role_members"`
 	Quotas     int `json:"quotas"`
+	Tenants    int `json:"tenants,omitempty"`
 
 	Covered      int       `json:"covered_topics"`         // whose records the backup or tiered storage has
 	Uncovered    []string  `json:"uncovered_topics"`       // which would come back empty
@@ -59,7 +60,7 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 	s := Summary{
 		Name: one.name.String(), Bytes: one.Bytes, Time: m.Time, Cluster: m.Cluster, Topics: len(m.Topics),
 		Groups: len(m.Groups), Users: m.Users(), ACLs: len(m.ACLs), Quotas: len(m.Quotas), Unlisted: m.Unlisted,
-		Members: len(m.Members),
+		Members: len(m.Members), Tenants: len(m.Tenants),
 	}
 	for i := range m.Topics {
 		if m.Topics[i].Tiered {

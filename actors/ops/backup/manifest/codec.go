@@ -19,7 +19,7 @@ import (
 const (
 	magic = "CHRKBACK"
 	// version is the newest format. A backup is written in the oldest format that can hold it.
-	version = 5
+	version = 6
 
 	atVersion, atTime, atLength, atChecksum = 8, 12, 20, 28
 	// HeaderBytes is how much of a backup TimeOf needs.
@@ -66,8 +66,11 @@ func Encode(m *Manifest) ([]byte, error) {
 
 // version returns the oldest format whose readers restore all of the backup.
 func (m *Manifest) version() uint32 {
-	if slices.ContainsFunc(m.Groups, Group.HasFinished) {
+	if len(m.Tenants) > 0 {
 		return version
+	}
+	if slices.ContainsFunc(m.Groups, Group.HasFinished) {
+		return 5
 	}
 	if m.Inconsistent != "" || slices.ContainsFunc(m.Topics, func(t Topic) bool { return t.needsCut() }) {
 		return 4

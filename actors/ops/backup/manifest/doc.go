@@ -1,7 +1,7 @@
 // Package manifest defines the format of a backup: a cluster's metadata and the list of its record chunks.
 //
 //	| "CHRKBACK" | version u32 | time i64 | length u64 | crc32c u32 | zstd frame ... |
-//	  8 bytes      1 to 5        ms, UTC    of the frame   of the 28 bytes before it, and the frame
+//	  8 bytes      1 to 6        ms, UTC    of the frame   of the 28 bytes before it, and the frame
 //
 // Numbers are big endian. The frame holds a Manifest as JSON, so `tail -c +33 FILE | zstd -d` prints it
 // without Chronik. The header repeats the time, so pruning does not have to read whole backups.
@@ -12,7 +12,8 @@
 // Topic.Covered and Partition.Records, without which topics would be restored empty. Version 3 adds
 // Manifest.Members, without which users would escape the DENY ACLs of their groups. Version 4 adds the
 // cut (cut.go), without which transactions would be restored in part. Version 5 adds Position.Finished,
-// without which share groups would deliver finished jobs again.
+// without which share groups would deliver finished jobs again. Version 6 adds Manifest.Tenants, without which
+// their topics would have neither an owner nor limits.
 //
 // A backup is named <owner>-<sequence>. The owner is the cluster's ordinal among the successive owners of
 // the bucket, and the sequence is one more than the highest existing sequence. The order of backups

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -36,6 +37,8 @@ type Manifest struct {
 	ACLs          []ACL              `json:"acls,omitempty"`
 	Members       []Member           `json:"members,omitempty"`
 	Quotas        []Quota            `json:"quotas,omitempty"`
+	// Tenants are in the stored form of package tenants, whose reader refuses fields that it does not know.
+	Tenants []json.RawMessage `json:"tenants,omitempty"`
 
 	// FirstUser is the name in access.first_user, so that a restore can tell that this user was deleted.
 	FirstUser string `json:"first_user,omitempty"`

@@ -102,11 +102,30 @@ func (a *Actor) propose(c *kit.Context, p *cursor, request any, end protocol.Off
 }
 
 func (a *Actor) open(c *kit.Context, p *cursor) {
-	if p.become(c, opening); p.Replica.LacksSpace() {
-		a.retry(c, p, errNoSpace)
+	p.become(c, opening)
+	if err := a.reserve(p, 0); err != nil {
+		a.retry(c, p, err)
 		return
 	}
 	a.propose(c, p, partition.Follow{}, 0, 0)
+}
+
+// reserve returns why a partition has no space for records, or counts their bytes for its tenant.
+func (a *Actor) reserve(p *cursor, bytes int) error {
+	if p.Replica.LacksSpace() {
+		return errNoSpace
+	}
+	local := a.options.Local
+	topic := local.Image().Topic(p.place.Topic)
+	placed, exists := topic.Partition(p.place.Partition)
+	if !exists {
+		return nil
+	}
+	if err := local.CheckStorage(topic); err != nil {
+		return fmt.Errorf("in this cluster: %w", err)
+	}
+	local.Tenants.Stored(topic.Name, bytes*len(placed.Replicas))
+	return nil
 }
 
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {

@@ -155,9 +155,11 @@ func (a *Actor) take(c *kit.Context, p *cursor, fetched *kmsg.FetchResponseTopic
 		currentAt: p.Progress.CurrentAt(), keepRetention: a.assignment.KeepRetention,
 		heldStart: p.Replica.Hold().Start,
 	}
-	if len(r.records) > 0 && p.Replica.LacksSpace() {
-		a.retry(c, p, errNoSpace)
-		return
+	if len(r.records) > 0 {
+		if err := a.reserve(p, len(r.records)); err != nil {
+			a.retry(c, p, err)
+			return
+		}
 	}
 	requests, err := p.tail.take(a.requests[:0], &r)
 	if doubt, is := errors.AsType[unlessCompacted](err); is {

@@ -20,8 +20,8 @@
 // controller undoes nothing.
 //
 //	survey     the source's topics; its configs for new topics, and for site.PerRequest others in turn
-//	access     ACLs (acls.go), and the users, roles and quotas of a Chronik source (logins.go). They come
-//	           before the topics, so that no record can be read before its DENY is there
+//	access     ACLs (acls.go), and the users, roles, quotas and tenants of a Chronik source (logins.go,
+//	           tenants.go). They come before the topics, so that no record can be read before its DENY is there
 //	topics     new topics and partitions, configs, base terms (topics.go)
 //	groups     committed offsets, capped at the end of the copy, and start offsets of share groups (groups.go),
 //	           once the copies have the records from before them (held_offsets.go); their configs

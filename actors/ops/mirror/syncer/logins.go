@@ -17,13 +17,14 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 )
 
-// login is a credential, a membership or the quotas of an entity, in one cluster.
+// login is a credential, a membership, a tenant or the quotas of an entity, in one cluster.
 type login struct {
 	what        string // names it in a sentence
 	user        string // of a credential
 	value       string // a digest
 	set, remove any    // the requests to the controller
 	administers bool   // It is the credential of a user who may alter this cluster.
+	isTenant    bool
 }
 
 // loginsOf returns the logins of a cluster by the names of their ownership records.
@@ -60,10 +61,17 @@ func loginsOf(mirror string, all image.Logins) map[string]login {
 			}
 		}
 	}
+	for _, t := range all.Tenants {
+		found[image.TenantRecord(mirror, t)] = login{
+			what: "tenant " + t.Name, value: t.Digest(), isTenant: true,
+			set: controller.SetTenant(*t), remove: controller.RemoveTenant(t.Name),
+		}
+	}
 	return found
 }
 
-// syncLogins copies the users, roles and quotas of a Chronik source. Of another, it lists who is missing.
+// syncLogins copies the users, roles, quotas and tenants of a Chronik source. Of another, it lists who is
+// missing.
 func (r *round) syncLogins(c *kit.Context, done steps.Done) {
 	r.source.Users(c, func(c *kit.Context, there site.Users, err error) {
 		noteMissing := func(c *kit.Context, err error) {
@@ -109,12 +117,13 @@ func localLogins(local site.Local, current *image.Image, mirror string) map[stri
 
 func (r *round) applyLogins(c *kit.Context, source image.Logins, done steps.Done) {
 	current := r.local.Image()
-	here := localLogins(r.local, current, r.mirror.Name)
+	here, chosen := localLogins(r.local, current, r.mirror.Name), r.chooseTenants(current, source.Tenants)
+	source.Tenants = chosen.wanted
 	plan := planLogins(&r.mirror, loginsOf(r.mirror.Name, source), here, image.MirroredAccess(current))
-	r.notes = api.AppendNote(r.notes, "This cluster keeps its own values for ", plan.own)
+	r.notes = api.AppendNote(r.notes, "This cluster keeps its own values for ", append(plan.own, chosen.kept...))
 	submit := func(c *kit.Context, request any, done steps.Done) { r.local.Submit(request)(c, done) }
 	change := steps.Each(plan.requests, 1, submit)
-	steps.InOrder(plan.before.save(r.local), change, plan.after.save(r.local))(c, done)
+	steps.InOrder(plan.before.save(r.local), change, plan.after.save(r.local), steps.Fail(chosen.err))(c, done)
 }
 
 // planLogins leaves alone what was set in this cluster. A user with a password of its own here gets none of

@@ -21,6 +21,7 @@ import (
 //	name                  value
 //	MIRROR/acl/DIGEST     "copied", or "shared" if the ACL was found in both clusters
 //	MIRROR/login/DIGEST   the digest of the value that was copied; during a change, of the old and the new one
+//	image.TenantRecord    the same for a tenant, among the names of logins
 //	MIRROR/group/DIGEST   the digests of the last two values of a group's config
 //	MIRROR/offsets/DIGEST "copied", for a group that had offsets of a topic at its switch
 //

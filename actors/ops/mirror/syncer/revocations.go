@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
 )
 
-// Revocations are the users, roles, quotas and ACLs of a former source that the other cluster had copied, and
-// has deleted since it took over. Left alone, they would be valid again after the next switch.
+// Revocations are the users, roles, quotas, tenants and ACLs of a former source that the other cluster had
+// copied, and has deleted since it took over. Left alone, they would be valid again after the next switch.
 type Revocations struct {
 	local   site.Local
 	mirror  *image.Mirror
@@ -37,6 +37,8 @@ func (r *Revocations) AddLogins(source image.Logins) {
 	there := loginsOf(r.mirror.Name, source)
 	for name, local := range kit.InOrder(localLogins(r.local, r.local.Image(), r.mirror.Name)) {
 		switch _, inSource := there[name]; {
+		case inSource && local.isTenant: // Its limits must not refuse the topics that are adopted before a round.
+			r.records[name] = local.value
 		case inSource:
 		case r.copied[name] && !local.administers:
 			r.records[name], r.deleted = local.value, append(r.deleted, local.what)

@@ -117,6 +117,8 @@ func (r *round) add(c *kit.Context, source *site.Topic, done steps.Done) {
 		done(c, err)
 	case r.parts[api.ACLs].Problem != "":
 		done(c, errors.New("it is not copied until the ACLs can be"))
+	case r.parts[api.Users].Problem != "" && r.local.Access().Enforced && r.local.Access().Unruled:
+		done(c, errors.New("it is not copied until users and tenants can be, since access.open_unruled is on"))
 	case topic == nil:
 		r.create(c, source, done)
 	case topic.Copy != nil || len(topic.Partitions) > len(source.Leaders):
@@ -231,7 +233,12 @@ func (r *round) follow(c *kit.Context, source *site.Topic, done steps.Done) {
 		}
 	}
 	if len(request.Changes) > 1 || request.Changes[0].Value != topic.Configs[image.CopyConfig] {
-		changes = append(changes, r.local.Submit(request))
+		changes = append(changes, steps.Catch(r.local.Submit(request), func(err error) error {
+			if protocol.CodeOf(err) == protocol.PolicyViolation { // It lasts until the configs are compared again.
+				r.configNotes[topic.Name] = topicOutcome{problem: err.Error()}
+			}
+			return err
+		}))
 	}
 	steps.InOrder(changes...)(c, done)
 }

@@ -58,6 +58,10 @@ func planTenant(env *request.Env, client request.Client, a *alteration, validate
 	case next == nil && before == nil:
 		err = errNoTenant(a.name)
 	case next == nil:
+	case before != nil && image.MirrorOfTenant(env.Image(), before) != "" &&
+		!env.May(client, acl.Alter, acl.Cluster): // A changed tenant would no longer follow its source.
+		err = protocol.Errorf(protocol.PolicyViolation, "A mirror copies the tenant %s, so change it at the "+
+			"source.", a.name)
 	case !env.Access().Enforced && next.HasPrincipalsBeyond(before):
 		err = protocol.Errorf(protocol.SecurityDisabled, "A tenant cannot get members or admins while "+
 			"access.acls is off, because every client may do everything. Its limits work without them.")
