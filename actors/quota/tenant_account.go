@@ -46,16 +46,16 @@ func (a *TenantAccount) Fetched(topic string, bytes int64) {
 	a.charge(topic, quotas.ConsumerByteRate, bytes)
 }
 
-// MayFetch returns how many bytes a response with records of a topic may have.
+// MayFetch returns how many bytes a response with records of a topic may have: those of one second.
 func (a *TenantAccount) MayFetch(topic string) int {
-	if _, left := a.charge(topic, quotas.ConsumerByteRate, 0); left > 0 {
-		return int(min(math.Ceil(left), math.MaxInt32))
+	if _, share := a.charge(topic, quotas.ConsumerByteRate, 0); share > 0 {
+		return int(min(math.Ceil(share), math.MaxInt32))
 	}
 	return math.MaxInt32
 }
 
-// charge returns a nil use if the topic has no tenant, and else also what flow.charge has left.
-func (a *TenantAccount) charge(topic string, k quotas.Key, bytes int64) (_ *use, left float64) {
+// charge returns a nil use if the topic has no tenant, and else also this node's share of the limit.
+func (a *TenantAccount) charge(topic string, k quotas.Key, bytes int64) (_ *use, share float64) {
 	if a == nil {
 		return nil, 0
 	}
@@ -64,7 +64,7 @@ func (a *TenantAccount) charge(topic string, k quotas.Key, bytes int64) (_ *use,
 		return nil, 0
 	}
 	u, now := a.tenants.use(t.Name), a.tenants.manager.time()
-	wait, left := u.flows[k].charge(now, limitOf(t, k), bytes)
+	wait, share := u.flows[k].charge(now, limitOf(t, k), bytes)
 	for wait > 0 {
 		old := a.debt.Load()
 		if old != nil && old.until >= now+wait {
@@ -77,7 +77,7 @@ func (a *TenantAccount) charge(topic string, k quotas.Key, bytes int64) (_ *use,
 			break
 		}
 	}
-	return u, left
+	return u, share
 }
 
 // Wait returns the throttle time of the connection. It is shorter if the limit has been raised meanwhile.

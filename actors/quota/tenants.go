@@ -186,9 +186,9 @@ func (f *flow) follow(now time.Duration, limit float64) bool {
 	return limit > 0
 }
 
-// charge adds bytes to the traffic. It returns the throttle time, and how many more bytes may move before
-// there is one, but at least those of a tenth of a second. Without a limit both are 0.
-func (f *flow) charge(now time.Duration, limit float64, bytes int64) (wait time.Duration, left float64) {
+// charge adds bytes to the traffic. It returns the throttle time, and this node's share of the limit.
+// Without a limit both are 0.
+func (f *flow) charge(now time.Duration, limit float64, bytes int64) (wait time.Duration, share float64) {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	if f.moved += bytes; !f.follow(now, limit) {
@@ -196,6 +196,5 @@ func (f *flow) charge(now time.Duration, limit float64, bytes int64) (wait time.
 	}
 	own, _ := f.share.charge(now, cost(float64(bytes), f.share.rate), shareBurst)
 	all, _ := f.total.charge(now, cost(float64(bytes), limit), totalBurst)
-	over := max(own, all)
-	return max(0, over), max(shareBurst/10, -over).Seconds() * f.share.rate
+	return max(0, own, all), f.share.rate
 }

@@ -63,7 +63,7 @@ func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pen
 	return w
 }
 
-// limitToTenants lowers the size of the response to what the tenants of its topics have left of their throughput.
+// limitToTenants lowers the size of the response to a second's throughput of its topics' tenants.
 func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
 	if !account.IsNeeded() {
 		return

@@ -118,7 +118,7 @@ func TestStorageIsLimitedForTheWholeCluster(t *testing.T) {
 		if got := s.status(); got.Usage.Storage < got.Storage || got.Usage.Storage > got.Storage*11/10 {
 			t.Fatalf("got %d bytes while a node is down, want about %d", got.Usage.Storage, got.Storage)
 		}
-		s.consume(s.Client(t, kgo.ConsumeTopics("a-1")), written)
+		s.consume(s.Client(s.t, kgo.ConsumeTopics("a-1")), written)
 
 		waiting := make(chan error)
 		go func() { waiting <- s.produce(s.producer(), "a-1", 3, 5*time.Minute) }()
@@ -144,7 +144,7 @@ func TestThroughputIsLimitedForTheWholeCluster(t *testing.T) {
 				for _, topic := range []string{"a-1", "b"} {
 					for way, elapsed := range map[string]time.Duration{
 						"producing": took(func() { s.must(s.produce(s.producer(), topic, count, time.Hour)) }),
-						"consuming": took(func() { s.consume(s.Client(t, kgo.ConsumeTopics(topic)), count) }),
+						"consuming": took(func() { s.consume(s.Client(s.t, kgo.ConsumeTopics(topic)), count) }),
 					} {
 						t.Logf("%s %s took %v", way, topic, elapsed)
 						least, most := (seconds-6)*time.Second, (seconds+3)*time.Second // Bursts are free.
