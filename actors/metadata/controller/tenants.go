@@ -133,7 +133,7 @@ func (p *Planner) withBoundedDefaults(tail *image.Image, r CreateTopic) map[stri
 // the topic has already may stay. current is nil for a new topic.
 func (p *Planner) checkBounds(tail *image.Image, name string, current *image.Topic, next image.Configs) error {
 	t := limitingTenant(tail, name, next)
-	if current != nil && current.Configs[image.CopyConfig] == next[image.CopyConfig] {
+	if current != nil && current.Copy != nil && current.Copy.String() == next[image.CopyConfig] {
 		t = image.Tenants(tail).OfTopic(name) // A client asks, since a mirror also renews the copy state.
 	}
 	if t == nil {

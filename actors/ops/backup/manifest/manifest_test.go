@@ -81,8 +81,14 @@ func withFinished() *Manifest {
 	return m
 }
 
+func withTenants() *Manifest {
+	m := withFinished()
+	m.Tenants = append(m.Tenants, []byte(`{"name":"shop","prefix":"ord","members":["User:ann"],"partitions":2}`))
+	return m
+}
+
 func TestABackupHasTheOldestVersionThatHoldsIt(t *testing.T) {
-	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords(), 3: withMembers(), 4: withCut(), 5: withFinished()} {
+	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords(), 3: withMembers(), 4: withCut(), 5: withFinished(), 6: withTenants()} {
 		if got := binary.BigEndian.Uint32(encoded(t, m)[atVersion:]); got != want {
 			t.Errorf("got version %d, want %d", got, want)
 		}
@@ -106,6 +112,8 @@ func TestABackupOfVersion3IsRead(t *testing.T) { isRead(t, "testdata/version-3.b
 func TestABackupOfVersion4IsRead(t *testing.T) { isRead(t, "testdata/version-4.backup", withCut) }
 
 func TestABackupOfVersion5IsRead(t *testing.T) { isRead(t, "testdata/version-5.backup", withFinished) }
+
+func TestABackupOfVersion6IsRead(t *testing.T) { isRead(t, "testdata/version-6.backup", withTenants) }
 
 func TestATieredTopicWithATailOfRelease040IsCoveredWithoutItsSegments(t *testing.T) {
 	stored, err := os.ReadFile("testdata/version-4-tail.backup")

@@ -39,7 +39,7 @@ func (r *round) chooseTenants(current *image.Image, source tenants.Set) (choice 
 			}
 		}
 	}
-	stays, selection := choice.wanted, api.SelectionOf(&r.mirror)
+	stays, selected := choice.wanted, r.selectedTenants(source)
 	for _, there := range source {
 		t, local := *there, here.Named(there.Name)
 		isNew := local == nil || local.Prefix != t.Prefix
@@ -54,7 +54,7 @@ func (r *round) chooseTenants(current *image.Image, source tenants.Set) (choice 
 		case waits, stays.Named(t.Name) != nil:
 		case !isNew:
 			choice.wanted = append(choice.wanted, &t)
-		case !selectsTenant(selection, &t):
+		case !selected[there]:
 		case other != nil && strings.HasPrefix(t.Prefix, other.Prefix): // All its names have an owner here.
 			choice.kept = append(choice.kept, "tenant "+t.Name)
 		default:
@@ -68,13 +68,20 @@ func (r *round) chooseTenants(current *image.Image, source tenants.Set) (choice 
 	return choice
 }
 
-// selectsTenant reports whether a tenant can have a selected topic.
-func selectsTenant(selection rules.Selection, t *tenants.Tenant) bool {
-	return slices.ContainsFunc(t.TopicPrefixes(), func(prefix string) bool {
-		return selection.SelectsACL(rules.ACL{
-			Kind: kmsg.ACLResourceTypeTopic, Name: prefix, Pattern: kmsg.ACLResourcePatternTypePrefixed,
+// selectedTenants returns those with a selected topic, and those whose prefix is selected as that of an ACL.
+func (r *round) selectedTenants(source tenants.Set) map[*tenants.Tenant]bool {
+	selection, selected := api.SelectionOf(&r.mirror), map[*tenants.Tenant]bool{}
+	for _, t := range source {
+		selected[t] = selection.SelectsACL(rules.ACL{
+			Kind: kmsg.ACLResourceTypeTopic, Name: t.Prefix, Pattern: kmsg.ACLResourcePatternTypePrefixed,
 		})
-	})
+	}
+	for name := range r.survey.Topics {
+		if t := source.OfTopic(name); t != nil && selection.Selects(name) {
+			selected[t] = true
+		}
+	}
+	return selected
 }
 
 // checkNewTenant refuses a tenant that would take names from another, or give its members topics that are no
@@ -82,8 +89,7 @@ func selectsTenant(selection rules.Selection, t *tenants.Tenant) bool {
 func (r *round) checkNewTenant(current *image.Image, t, other *tenants.Tenant) error {
 	if other != nil {
 		return fmt.Errorf("the tenant %s with the prefix %s is not copied, since this cluster has %s with %s; "+
-			"change that, or leave the topics out with --except '*%s*'", t.Name, t.Prefix, other.Name, other.Prefix,
-			t.Prefix)
+			"change that, or leave its topics out with --except", t.Name, t.Prefix, other.Name, other.Prefix)
 	}
 	for topic := range image.TopicsOf(current, t) {
 		if topic.Copy.Value().Mirror != r.mirror.Name {
