@@ -48,7 +48,7 @@ type Tenants struct {
 
 // NewTenants returns the Tenants of a node. read must return the current tenants, and must be cheap.
 func NewTenants(manager *Manager, read func() tenants.Set) *Tenants {
-	return &Tenants{manager: manager, read: read}
+	return &Tenants{manager: manager, read: read, peers: map[uint64]map[string]Counts{}}
 }
 
 // use is the usage of one tenant.
@@ -115,9 +115,6 @@ func (l *Tenants) Update(peers []Peer, measure func(*tenants.Tenant) int64) (own
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	all := l.read()
-	if len(all) == 0 && l.peers == nil {
-		return nil
-	}
 	own = make(map[string]Counts, len(all))
 	for _, t := range all {
 		own[t.Name] = l.update(t, peers, measure)
@@ -127,11 +124,9 @@ func (l *Tenants) Update(peers []Peer, measure func(*tenants.Tenant) int64) (own
 			l.uses.Delete(name)
 		}
 	}
-	if l.peers = nil; len(all) > 0 {
-		l.peers = make(map[uint64]map[string]Counts, len(peers))
-		for _, peer := range peers {
-			l.peers[peer.Instance] = peer.Counts
-		}
+	clear(l.peers)
+	for _, peer := range peers {
+		l.peers[peer.Instance] = peer.Counts
 	}
 	return own
 }
@@ -145,9 +140,9 @@ func (l *Tenants) update(t *tenants.Tenant, peers []Peer, measure func(*tenants.
 	for _, peer := range peers {
 		now := peer.Counts[t.Name]
 		stored += now.Stored
-		before, known := l.peers[peer.Instance][t.Name]
+		before, known := l.peers[peer.Instance] // The first report of a peer has all its past traffic.
 		for k := range directions {
-			if moved := now.Moved[k] - before.Moved[k]; known && moved > 0 {
+			if moved := now.Moved[k] - before[t.Name].Moved[k]; known && moved > 0 {
 				elsewhere[k] += moved
 				busyPeers[k]++
 			}

@@ -130,7 +130,8 @@ func TestStorageIsLimitedForTheWholeCluster(t *testing.T) {
 		ends, err := s.admin.ListEndOffsets(s.within(time.Minute), "a-1")
 		s.must(err)
 		_, err = s.admin.DeleteRecords(s.within(time.Minute), kadm.Offsets(ends.Offsets()))
-		s.must(err, <-waiting)
+		s.must(err)
+		s.must(<-waiting)
 	})
 }
 
