@@ -148,7 +148,8 @@ func TestThroughputIsLimitedForTheWholeCluster(t *testing.T) {
 						"consuming": took(func() { s.consume(s.Client(s.t, kgo.ConsumeTopics(topic)), count) }),
 					} {
 						t.Logf("%s %s took %v", way, topic, elapsed)
-						least, most := (seconds-6)*time.Second, (seconds+3)*time.Second // Bursts are free.
+						// A burst of 4 s is free, as are two rounds of the other nodes and the last response.
+						least, most := (seconds-7)*time.Second, (seconds+3)*time.Second
 						if topic == "b" {
 							least, most = 0, time.Second
 						}

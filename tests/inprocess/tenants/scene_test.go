@@ -150,7 +150,9 @@ func (s *scene) consume(client *kgo.Client, count int) {
 	s.t.Helper()
 	for ctx := s.within(10 * time.Minute); count > 0; {
 		fetches := client.PollFetches(ctx)
-		s.must(fetches.Err())
+		if err := fetches.Err(); err != nil {
+			s.t.Fatalf("%d records are missing: %v", count, err)
+		}
 		count -= fetches.NumRecords()
 	}
 }
