@@ -113,7 +113,7 @@ func TestStorageIsLimitedForTheWholeCluster(t *testing.T) {
 		if written < fitting || written > fitting+4 || !strings.Contains(fmt.Sprint(err), "KAFKA_STORAGE_ERROR") {
 			t.Fatalf("got %v after %d records, want a retriable error after about %d", err, written, fitting)
 		}
-		s.must(s.produce(producer, "b", 3, time.Minute), s.Nodes[0].Kill())
+		s.must(s.produce(producer, "b", 3, time.Minute), s.Nodes[2].Kill())
 		time.Sleep(20 * time.Second)
 		if got := s.status(); got.Usage.Storage < got.Storage || got.Usage.Storage > got.Storage*11/10 {
 			t.Fatalf("got %d bytes while a node is down, want about %d", got.Usage.Storage, got.Storage)
