@@ -113,7 +113,7 @@ func TestStorageIsLimitedForTheWholeCluster(t *testing.T) {
 		if written < fitting || written > fitting+4 || !strings.Contains(fmt.Sprint(err), "KAFKA_STORAGE_ERROR") {
 			t.Fatalf("got %v after %d records, want a retriable error after about %d", err, written, fitting)
 		}
-		s.must(s.produce(producer, "b", 3, time.Minute), s.Nodes[0].Kill())
+		s.must(s.produce(producer, "b", 3, time.Minute), s.Nodes[2].Kill())
 		time.Sleep(20 * time.Second)
 		if got := s.status(); got.Usage.Storage < got.Storage || got.Usage.Storage > got.Storage*11/10 {
 			t.Fatalf("got %d bytes while a node is down, want about %d", got.Usage.Storage, got.Storage)
@@ -130,7 +130,8 @@ func TestStorageIsLimitedForTheWholeCluster(t *testing.T) {
 		ends, err := s.admin.ListEndOffsets(s.within(time.Minute), "a-1")
 		s.must(err)
 		_, err = s.admin.DeleteRecords(s.within(time.Minute), kadm.Offsets(ends.Offsets()))
-		s.must(err, <-waiting)
+		s.must(err)
+		s.must(<-waiting)
 	})
 }
 
@@ -147,7 +148,8 @@ func TestThroughputIsLimitedForTheWholeCluster(t *testing.T) {
 						"consuming": took(func() { s.consume(s.Client(s.t, kgo.ConsumeTopics(topic)), count) }),
 					} {
 						t.Logf("%s %s took %v", way, topic, elapsed)
-						least, most := (seconds-6)*time.Second, (seconds+3)*time.Second // Bursts are free.
+						// A burst of 4 s is free, as are two rounds of the other nodes and the last response.
+						least, most := (seconds-7)*time.Second, (seconds+3)*time.Second
 						if topic == "b" {
 							least, most = 0, time.Second
 						}
