@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/tenanttest"
 )
 
@@ -183,5 +184,28 @@ func TestOnlyAStandbyReadsFasterThanTheConsumeRateOfATenant(t *testing.T) {
 		b.expect("orders", "0:a 1:b 2:c")
 		ann := a.Client(w.t, as("ann", "password"), kgo.ConsumeTopics("orders"), kgo.ClientID(request.MirrorClientID))
 		w.must(same(listed(w.poll(ann)), "0:a"))
+	})
+}
+
+func TestAStandbyThatIsOpenWithoutACLsCopiesNoTopicBeforeItsTenant(t *testing.T) {
+	run(t, func(w *world) {
+		open := func(n *testcluster.Node) {
+			access := &n.Config.Access
+			access.ACLs, access.OpenUnruled, access.SuperUsers = true, true, "User:ANONYMOUS"
+		}
+		a, b := w.start("a", 1, open), w.start("b", 1, open)
+		a.create("orders", 1)
+		a.write("orders", "a")
+		a.setTenant(shop(tenants.Tenant{Partitions: 1}))
+		b.create("ord-own", 1)
+		b.mirror("add m --yes --from " + a.seeds())
+		b.expectProblem("not copied until users and tenants can be")
+		b.delete("ord-own")
+		b.expect("orders", "0:a")
+
+		a.kill()
+		b.mirror("failover m --yes --as-is --no-fence")
+		b.write("orders", "b")
+		w.must(mentions(b.tryCreate("ord-own"), "POLICY_VIOLATION"))
 	})
 }
