@@ -14,6 +14,13 @@ func (e *Env) MayInTenant(c Client, operation acl.Operation, t *tenants.Tenant) 
 	return e.Image().ACLs().TenantAllows(t, questionOf(c, operation)) && e.May(c, operation, acl.Topic(t.Prefix))
 }
 
+// AdministersUnruled reports whether client c may alter the cluster only because that has no ACL. The first
+// tenant would end that, and so lock c out.
+func (e *Env) AdministersUnruled(c Client) bool {
+	return !e.exemptFromACLs(c) &&
+		e.Access().Decide(e.Image().ACLs(), questionOf(c, acl.Alter), acl.Cluster).Reason == acl.OpenUnruled
+}
+
 // TenantStatus returns a tenant with its usage.
 func (e *Env) TenantStatus(t *tenants.Tenant) tenants.Status {
 	return tenants.Status{Tenant: *t, Usage: e.Tenants.Complete(t, image.CountTopics(e.Image(), t))}

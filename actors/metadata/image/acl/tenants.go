@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/systemtopics"
 	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
 )
 
@@ -57,8 +58,23 @@ func (s Set) matchTenant(m match, who *subject, q query) match {
 		})
 	} else if owner := s.OwnerOf(q.on); owner != nil {
 		m.ruled, m.byTenant = true, who.mayInTenant(owner, q.Operation)
+	} else if len(s.Tenants()) > 0 && reachesAllTenants(q.on) {
+		m.ruled = true
 	}
 	return m
+}
+
+// reachesAllTenants reports whether a resource leads to what tenants own, and so must not be open to all either.
+// The cluster has the ACLs and the deletion of any topic, the system topics have everybody's offsets and schemas,
+// and a delegation token logs in as its owner.
+func reachesAllTenants(on Resource) bool {
+	switch on.Type {
+	case kmsg.ACLResourceTypeTopic:
+		return systemtopics.Has(on.Name)
+	case kmsg.ACLResourceTypeGroup, kmsg.ACLResourceTypeTransactionalId:
+		return false
+	}
+	return true
 }
 
 // CheckTenantPrincipal returns why a principal cannot be a member or an admin of a tenant.

@@ -61,6 +61,9 @@ func planTenant(env *request.Env, client request.Client, a *alteration, validate
 	case !env.Access().Enforced && next.HasPrincipalsBeyond(before):
 		err = protocol.Errorf(protocol.SecurityDisabled, "A tenant cannot get members or admins while "+
 			"access.acls is off, because every client may do everything. Its limits work without them.")
+	case env.AdministersUnruled(client):
+		err = protocol.Errorf(protocol.PolicyViolation, "With a tenant, access.open_unruled no longer opens the "+
+			"cluster to everybody, so you would be locked out. First name an administrator with acl allow.")
 	default:
 		r = controller.SetTenant(*next)
 	}
