@@ -12,7 +12,7 @@ var helpSections = []struct{ title, commands string }{
 	{"Run a node", "start init dev config"},
 	{"Topics and records", "topic read write copy schema"},
 	{"Applications", "group queue transaction client"},
-	{"Access", "user acl role quota cert"},
+	{"Access", "user acl role tenant quota cert"},
 	{"Cluster", "cluster disk storage recover kubernetes"},
 	{"Copies of data", "backup restore mirror import"},
 	{"Test and debug", "chaos ping bench debug tree fault"},

@@ -64,6 +64,12 @@ var examples = map[string][]string{
 		"role add payments ann bob",
 		"acl allow Group:payments read 'orders-*' --group billing",
 	},
+	"tenant": {
+		"tenant set teama --prefix teama- --partitions 100 --storage 50GiB",
+		"tenant set teama --admin ann --member Group:payments --bound retention.ms=1h..7d",
+		"tenant set teama --produce-rate 10MB --storage unlimited",
+		"tenant show teama",
+	},
 	"quota": {"quota set user=ann --write 10MB", "quota delete user=ann"},
 	"init": {
 		"init node-1.example node-2.example node-3.example",

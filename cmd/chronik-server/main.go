@@ -84,6 +84,7 @@ type commandLine struct {
 	User   access.Users    `cmd:"" help:"List, create, change and delete users."`
 	ACL    access.ACLs     `cmd:"" name:"acl" help:"List, add, remove and explain ACLs."`
 	Role   access.Roles    `cmd:"" help:"List, add and remove the members of roles, which ACLs name as Group:NAME."`
+	Tenant access.Tenants  `cmd:"" help:"Give teams their own names and limits in a shared cluster, and show what they use."`
 	Quota  access.Quotas   `cmd:"" help:"List, set and delete the quotas of users, clients and addresses."`
 	Cert   cert.Command    `cmd:"" help:"Create, renew, revoke and show a private CA and the certificates of nodes and clients."`
 	Config configCommand   `cmd:"" help:"Show the settings of a node, check a configuration, or convert that of Kafka."`

@@ -28,7 +28,7 @@ func TestEveryCommandSelectsItsClusterByOneRule(t *testing.T) {
 		"cluster maintenance": "on", "cluster automatic-moves": "on", "restore": "--topic a", "fault clock": "--by 1s",
 		"config set": "a b", "read": "a", "topic create": "a", "topic delete": "a", "topic show": "a",
 		"schema show": "a", "schema add": "a " + file, "schema check": "a " + file, "disk move": "1 a-0 /b",
-		"copy": "a b", "queue create": "a --group b", "group delete-offsets": "a --topic b",
+		"copy": "a b", "tenant set": "a --prefix a-", "queue create": "a --group b", "group delete-offsets": "a --topic b",
 		"mirror add": "a --from " + other.kafka, "mirror reverse": "a --from " + other.kafka, "mirror limit": "a 1MiB",
 	}
 	for _, leaf := range parserOf(t).Model.Leaves(false) {

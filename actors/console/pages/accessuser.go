@@ -35,6 +35,7 @@ type personShown struct {
 	List            list[access.Line]
 	Memberships     list[string]
 	Quotas          []access.Quota
+	Tenants         []string // They have the user or the role as a member or an admin, also through a role.
 }
 
 // purposes are what the form offers: words of the command acl, and what they mean.
@@ -103,6 +104,7 @@ func showPerson(v *pageRequest) (any, error) {
 	if shown.About, err = resultOf(v, describe); err != nil {
 		return nil, err
 	}
+	shown.Tenants = v.tenantsOf(p)
 	if p.Role() {
 		return shown, nil
 	}

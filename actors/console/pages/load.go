@@ -17,6 +17,7 @@ func load() {
 		addQuotasPage()
 		addUserPage()
 		addRolesPage()
+		addTenantsPage()
 		addGroupPage()
 		addGroupsPage()
 		addTransactionPages()

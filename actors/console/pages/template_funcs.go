@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/adminclient/access"
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -30,6 +31,7 @@ func functions() template.FuncMap {
 		"transactionLink": transactionLink,
 		"transactionMood": transactionMood,
 		"mirrorMood":      mirrorMood,
+		"principals":      func(all []string) string { return strings.Join(access.NamesOf(all), ", ") },
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/adminclient/queues"
@@ -56,6 +57,7 @@ type topicShown struct {
 	ConfigList  list[topics.Config]
 	BlockedList list[transactions.Blocked]
 	Queues      []queues.Queue // It has an entry for each group if the topic is a work queue.
+	Tenant      string         // It is empty if the topic has none that the user may see.
 	Undeletable string         // It says why the topic cannot be deleted, and is empty if it can.
 }
 
@@ -86,6 +88,9 @@ func showTopic(v *pageRequest) (any, error) {
 	}
 	v.topicTabs(t.Name, overviewTab)
 	shown := &topicShown{topicRow: topicRow{Summary: t.Summary}, Configs: t.Configs}
+	if owner := image.Tenants(v.host.Env.Image()).OfTopic(t.Name); owner != nil && v.maySeeTenant(owner) {
+		shown.Tenant = owner.Name
+	}
 	shown.setRates(new(v.summary()))
 	shown.List = listOf(v, t.Details, func(p topics.Partition) string { return joined(p.Partition, "") },
 		numberColumn("partition", "Partition", func(p topics.Partition) int32 { return p.Partition }).

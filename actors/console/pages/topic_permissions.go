@@ -68,7 +68,7 @@ func showTopicPermissions(v *pageRequest) (any, error) {
 		columns = append(columns, plainColumn[*permissionRow](column.title))
 	}
 	columns = append(columns, plainColumn[*permissionRow]("Decided by"))
-	shown.List = listOf(v, v.principalsOf(rules), name, columns...)
+	shown.List = listOf(v, v.principalsOf(rules, topic.Name), name, columns...)
 	for _, row := range shown.List.Rows {
 		v.decideRow(row, acl.Topic(topic.Name))
 	}
@@ -80,10 +80,15 @@ func showTopicPermissions(v *pageRequest) (any, error) {
 	return shown, nil
 }
 
-// principalsOf returns a row for everybody, for each principal of rules, for each super user, and for the
-// members of those that are roles. All other users have the permissions of everybody.
-func (v *pageRequest) principalsOf(rules []access.Rule) (rows []*permissionRow) {
+// principalsOf returns a row for everybody, for each principal of rules and of the topic's tenant, for each
+// super user, and for the members of those that are roles. All other users have the permissions of everybody.
+func (v *pageRequest) principalsOf(rules []access.Rule, topic string) (rows []*permissionRow) {
 	principals := map[string]bool{acl.UserPrefix + everybody: true}
+	if owner := v.host.Env.Image().ACLs().OwnerOf(acl.Topic(topic)); owner != nil {
+		for _, principal := range owner.Principals() {
+			principals[principal] = true
+		}
+	}
 	for _, rule := range rules {
 		principals[rule.Principal] = true
 	}
@@ -145,6 +150,8 @@ func groundOf(decision acl.Decision, name string) string {
 		return "super user"
 	case acl.OpenUnruled:
 		return "open without ACLs"
+	case acl.TenantMember:
+		return "the topic's tenant"
 	case acl.TrustedTopic:
 		return "the protection of internal topics"
 	case acl.AllowRule, acl.DenyRule:

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
 	"github.com/chronik-go/chronik/internal/show"
 )
 
@@ -96,7 +97,7 @@ func (at *cursor) values(s *session.Session) []candidate {
 		if all, err := session.ReadProfiles(s.Environ); err == nil {
 			names = slices.Sorted(maps.Keys(all.Profile))
 		}
-	case "GROUP", "SUBJECT":
+	case "GROUP", "SUBJECT", "TENANT":
 		names = lookupNames(s, at.where, kind)
 	}
 	var found []candidate
@@ -113,8 +114,8 @@ func matching(all []candidate, typed string) []candidate {
 	})
 }
 
-// lookupNames lists the topics, groups, users or subjects of the cluster that the flags in where select. It
-// never prompts for a password, and ignores errors.
+// lookupNames lists the topics, groups, users, tenants or subjects of the cluster that the flags in where
+// select. It never prompts for a password, and ignores errors.
 func lookupNames(s *session.Session, where []string, kind string) []string {
 	flags := new(struct {
 		session.Flags
@@ -154,6 +155,11 @@ func lookupNames(s *session.Session, where []string, kind string) []string {
 	case "GROUP":
 		found, _ := client.ListGroups(ctx)
 		names = found.Groups()
+	case "TENANT":
+		found, _ := new(access.ListTenants).Result(asking.Ops())
+		for _, one := range found {
+			names = append(names, one.Name)
+		}
 	case "USER":
 		found, _ := client.DescribeUserSCRAMs(ctx)
 		for _, one := range found.Sorted() {

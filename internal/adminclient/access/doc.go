@@ -1,4 +1,4 @@
-// Package access has the admin operations for SCRAM users, ACLs, roles and client quotas. A Purpose
+// Package access has the admin operations for SCRAM users, ACLs, roles, tenants and client quotas. A Purpose
 // translates an intent such as "ann may read orders" into the ACLs that it needs. Roles and Explain are
 // extensions of Chronik, carried in tagged fields of Kafka's ACL requests.
 //

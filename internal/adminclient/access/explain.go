@@ -131,7 +131,12 @@ func (e *explained) cause() string {
 		return fmt.Sprintf("the resource has no ACL, and access.open_unruled is on on node %d", e.Node)
 	case acl.TrustedTopic:
 		return "Chronik trusts this topic, so a change needs an ACL with its exact name, or alter on the cluster"
+	case acl.TenantMember:
+		return fmt.Sprintf("%s belongs to the tenant %s, which owns the resource", who(e.Principal), e.Tenant)
 	case acl.NoRule:
+		if e.Tenant != "" {
+			return "no ACL allows it, and neither does the tenant " + e.Tenant + ", which owns the resource"
+		}
 		return "no ACL allows it"
 	}
 	return string(e.Reason)

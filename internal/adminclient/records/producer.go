@@ -36,6 +36,7 @@ type producer struct {
 	failed   chan struct{}  // closed at the first failure
 	throttle *throttle
 	refusals *refusals
+	note     func(format string, values ...any)
 
 	largeClient    func() (*kgo.Client, error) // It connects at its first call; see sendLarge.
 	isSendingLarge atomic.Bool
@@ -59,7 +60,7 @@ type span struct {
 }
 
 func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*producer, error) {
-	throttle, refusals := new(throttle), new(refusals)
+	throttle, refusals := new(throttle), &refusals{storage: make(chan string, 1)}
 	connect := func(more ...kgo.Opt) (*kgo.Client, error) {
 		return s.Client(append(more,
 			kgo.WithHooks(throttle), refusals.watch(to.client),
@@ -76,7 +77,7 @@ func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*produ
 	alive, giveUp := context.WithCancel(context.WithoutCancel(s.Context))
 	return &producer{
 		client: client, largeClient: largeClient, alive: alive, giveUp: giveUp, throttle: throttle,
-		refusals: refusals, to: to, failed: make(chan struct{}), written: map[int32]*span{},
+		refusals: refusals, note: s.Note, to: to, failed: make(chan struct{}), written: map[int32]*span{},
 	}, err
 }
 
@@ -124,8 +125,12 @@ func (p *producer) wait(ctx context.Context, read <-chan error) error {
 	ticker := time.NewTicker(stallTimeout)
 	defer ticker.Stop()
 	moved := time.Now() // when something was acknowledged, or the cluster stopped to hold us back
+	lacksStorage := p.refusals.storage
 	for before := int64(-1); ; {
 		select {
+		case reason := <-lacksStorage: // The client retries, but a lack of storage seldom ends by itself.
+			lacksStorage = nil
+			p.note("Waiting, because %s.", reason)
 		case err := <-read:
 			return err
 		case <-p.failed:

@@ -33,6 +33,7 @@ type dialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 type refusals struct {
 	mu          sync.Mutex
 	byPartition map[int32][]refusal // since the last batch that the partition has accepted, one for each code
+	storage     chan string         // It gets the reasons of storage errors while it has room, and may be nil.
 }
 
 type refusal struct {
@@ -68,6 +69,12 @@ func (r *refusals) add(answer *kmsg.ProduceResponseTopicPartition) {
 	}
 	if !slices.ContainsFunc(known, func(earlier refusal) bool { return earlier.code == code }) {
 		r.byPartition[answer.Partition] = append(known, refusal{code, reasonOf(answer)})
+	}
+	if code == kerr.KafkaStorageError && answer.ErrorMessage != nil {
+		select {
+		case r.storage <- reasonOf(answer):
+		default:
+		}
 	}
 }
 

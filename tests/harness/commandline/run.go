@@ -24,6 +24,7 @@ func Run(world session.World, words []string) error {
 		ACL         access.ACLs          `cmd:""`
 		User        access.Users         `cmd:""`
 		Role        access.Roles         `cmd:""`
+		Tenant      access.Tenants       `cmd:""`
 		Quota       access.Quotas        `cmd:""`
 		Cluster     cluster.Command      `cmd:""`
 		Disk        disk.Command         `cmd:""`

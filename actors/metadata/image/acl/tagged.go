@@ -69,7 +69,8 @@ type Explanation struct {
 	Allowed       bool     `json:"allowed"`
 	Reason        Reason   `json:"reason"`
 	SuperUser     string   `json:"super_user,omitempty"`
-	Groups        []string `json:"groups"` // The stored and the claimed ones.
+	Tenant        string   `json:"tenant,omitempty"` // It owns the resource.
+	Groups        []string `json:"groups"`           // The stored and the claimed ones.
 	DependsOnHost bool     `json:"depends_on_host"`
 	Node          int32    `json:"node"` // The broker whose configuration has counted.
 }

@@ -74,6 +74,9 @@ func Parse(value string) (t Tenant, err error) {
 	return t, nil
 }
 
+// Principals returns the members, followed by the admins.
+func (t *Tenant) Principals() []string { return slices.Concat(t.Members, t.Admins) }
+
 // TopicPrefixes returns the prefixes of the tenant's topics.
 func (t *Tenant) TopicPrefixes() []string { return []string{t.Prefix, DeadLetterPrefix + t.Prefix} }
 

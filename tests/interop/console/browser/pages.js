@@ -7,7 +7,8 @@ export const paths = [
   "/schemas", "/schemas/subjects/invoices-value", "/schemas/subjects/invoices-value/diff", "/schemas/ids/4",
   "/topics/invoices/schemas", "/topics/invoices/records", "/schemas/add", "/topics/orders/permissions",
   "/clients", "/clients/connections", "/nodes", "/nodes/1", "/nodes/1/config", "/plan", "/events", "/mirrors",
-  "/access", "/access/users/ann", "/access/roles", "/access/quotas", "/tree", "/tree/1/broker/raft", "/no-such-page",
+  "/access", "/access/users/ann", "/access/roles", "/access/quotas", "/tenants",
+  "/tree", "/tree/1/broker/raft", "/no-such-page",
 ];
 export const widths = [1400, 800];
 export const colorSchemes = /** @type {const} */ (["light", "dark"]);

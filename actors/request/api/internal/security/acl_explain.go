@@ -26,9 +26,13 @@ func explainDecision(env *request.Env, data []byte, response *kmsg.DescribeACLsR
 		appendACL(response, *decision.Rule)
 	}
 	exempt := decision.Reason == acl.NotEnforced || decision.Reason == acl.SuperUser
-	acl.ExplainTag.Set(&response.UnknownTags, acl.Explanation{
+	explanation := acl.Explanation{
 		Allowed: decision.Allowed, Reason: decision.Reason, SuperUser: decision.SuperUser,
 		Groups: rules.GroupsOf(q), DependsOnHost: !exempt && rules.DependsOnHost(q, on), Node: env.NodeID,
-	})
+	}
+	if owner := rules.OwnerOf(on); owner != nil {
+		explanation.Tenant = owner.Name
+	}
+	acl.ExplainTag.Set(&response.UnknownTags, explanation)
 	return nil
 }

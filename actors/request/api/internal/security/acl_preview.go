@@ -122,6 +122,11 @@ func (a *accessState) principals() map[string]bool {
 	for member := range a.rules.Members() {
 		named[member.Principal], named[acl.GroupPrefix+member.Group] = true, true
 	}
+	for _, t := range a.rules.Tenants() {
+		for _, principal := range t.Principals() {
+			named[principal] = true
+		}
+	}
 	return named
 }
 
