@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-goals bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster capacity bench-console bench-registry bench-mirror avro frames overload mirror-seeds space-seeds queue-seeds mistakes manual verify-status restarts \
+        bench-cluster capacity bench-console bench-registry bench-mirror bench-tenants avro frames overload mirror-seeds space-seeds queue-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos model chaos-programs haul short-haul
 
 # All tests but those of `make race` are built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -202,6 +202,9 @@ bench-registry: ## measure a schema registry with 100,000 versions, and the cost
 
 bench-mirror: ## measure how a standby catches up, its lag, and 10,000 idle mirrored partitions; four minutes
 	go test -vet=off -run '^$$' -bench . -benchtime 1x -timeout 30m ./tests/bench/mirror $(BENCH)
+
+bench-tenants: ## measure the throughput of a tenant while its neighbour floods, with limits and without; two minutes
+	go test -vet=off -run '^$$' -bench . -benchtime 1x ./tests/bench/tenants $(BENCH)
 
 bench-embedded: ## measure the client actors beside franz-go and an embedded NATS JetStream; five minutes
 	go -C tests/bench/embedded run . $(BENCH)

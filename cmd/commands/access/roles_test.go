@@ -27,12 +27,13 @@ type terminal struct {
 	client *kgo.Client
 }
 
-// says runs a command line, and looks for texts in its output or its error.
+// says runs a command line, and looks for texts in its output or its error. A text after "!" must be missing.
 func (t terminal) says(line string, want ...string) {
 	t.Helper()
 	var commands struct {
-		ACL  ACLs  `cmd:"" name:"acl"`
-		Role Roles `cmd:""`
+		ACL    ACLs    `cmd:"" name:"acl"`
+		Role   Roles   `cmd:""`
+		Tenant Tenants `cmd:""`
 	}
 	parsed, err := kong.Must(&commands).Parse(strings.Split(line, " "))
 	if err != nil {
@@ -47,7 +48,7 @@ func (t terminal) says(line string, want ...string) {
 		fmt.Fprint(&out, "error: ", err)
 	}
 	for _, text := range want {
-		if !strings.Contains(out.String(), text) {
+		if part, isUnwanted := strings.CutPrefix(text, "!"); strings.Contains(out.String(), part) == isUnwanted {
 			t.Errorf("%s: got %q, want %q", line, &out, text)
 		}
 	}

@@ -104,6 +104,7 @@ var consoleRoutes = []consoleRoute{
 	{route: "GET /access/quotas", needs: "DescribeConfigs Cluster"},
 	{route: "POST /access/quotas set", needs: "AlterConfigs Cluster", form: "user={user}&write=1GB"},
 	{route: "POST /access/quotas delete", needs: quotas, form: "user={user}", after: "do=set&user={user}&write=1GB"},
+	{route: "GET /tenants"}, // It has those that the user may see.
 	{route: "GET /tree", needs: describes},
 	{route: "GET /tree/{node}/{actor...}", needs: describes},
 	{route: "POST /tree/{node}/{actor...} fail", needs: alters, form: "how=once"},

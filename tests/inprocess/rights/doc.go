@@ -23,6 +23,8 @@
 //	console_test    a line for each route and form of the console
 //	logins_test     the credentials of the HTTP listener, proxies, the audit log, and nodes without a quorum
 //	listeners_test  every listener, route and API without credentials, and the reasons for the public ones
+//	tenants_test    each API for a member and an admin of a tenant, on its names and on those of another
+//	tenant_web_test the same for each route of the admin API, the registry and the console
 //	http_test       a node with an HTTP listener, and requests to it
 //	node_test       a node in this process, in virtual time, with a client and an administrator
 //

@@ -62,6 +62,7 @@ func (l *nodeLog) expect(want bool, parts ...string) {
 // caller sends requests over the network in memory. The zero value is anonymous and on loopback.
 type caller struct {
 	from    string
+	to      string   // the listener; empty for httpAddress
 	headers []string // names and values
 	tls     *tls.Config
 }
@@ -89,7 +90,7 @@ func (n *node) send(c caller, request, body string) (*http.Response, string) {
 	if c.tls != nil {
 		scheme = "https://"
 	}
-	r, err := http.NewRequestWithContext(n.t.Context(), method, scheme+httpAddress+path, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(n.t.Context(), method, scheme+cmp.Or(c.to, httpAddress)+path, strings.NewReader(body))
 	if err != nil {
 		n.t.Fatal(err)
 	}

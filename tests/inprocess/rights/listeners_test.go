@@ -184,15 +184,20 @@ func (n *node) checkHTTPRoutes() {
 	}
 }
 
-func (n *node) checkRegistryRoutes() {
+// registryRoutes reads the routes from the source. Each has its method at index 1, and its path at 2.
+func (n *node) registryRoutes() [][]string {
 	source := string(must(os.ReadFile("../../../actors/registry/rest/routes.go")))
 	routes := regexp.MustCompile(`newRoute\("([A-Z]+) (/[^"]*)"`).FindAllStringSubmatch(source, -1)
 	if calls := strings.Count(source, "newRoute(") - 1; len(routes) == 0 || len(routes) != calls {
 		n.t.Fatalf("got the patterns of %d among %d routes of the registry", len(routes), calls)
 	}
+	return routes
+}
+
+func (n *node) checkRegistryRoutes() {
 	client := n.Cluster.HTTPClient()
 	defer client.CloseIdleConnections()
-	for _, route := range routes {
+	for _, route := range n.registryRoutes() {
 		request := must(http.NewRequestWithContext(n.t.Context(), route[1], "http://"+registryAddress+requestOf(route[2]), nil))
 		response := must(client.Do(request))
 		if _ = response.Body.Close(); response.StatusCode != http.StatusUnauthorized {

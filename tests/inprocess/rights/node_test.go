@@ -28,6 +28,8 @@ type node struct {
 	conn   net.Conn // of the client
 	sent   int32
 	scenes int
+	// owners has the prefixes of tenants with which the names of new scenes begin, by their type.
+	owners map[kmsg.ACLResourceType]string
 }
 
 // startNode starts a node in a bubble, without disk and port.

@@ -105,6 +105,7 @@ func (t *trial) wrong(who, format string, args ...any) {
 func (t *trial) refused(missing clause) {
 	t.t.Helper()
 	who, want, answer := "without "+missing.String(), missing.refusal(), t.ask(t.request)
+	t.checkNoForeignName(answer)
 	if t.hides(missing) {
 		if want = ""; t.names(answer, missing) {
 			t.wrong(who, "the answer has what the client may not see: %s", shown(answer))
@@ -122,6 +123,7 @@ func (t *trial) refused(missing clause) {
 func (t *trial) passes(rights []right) {
 	t.t.Helper()
 	who, want, answer := fmt.Sprintf("with %v only", rights), "", t.ask(t.request)
+	t.checkNoForeignName(answer)
 	if t.answer != protocol.None {
 		want = t.answer.String()
 	}

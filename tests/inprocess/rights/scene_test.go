@@ -33,9 +33,10 @@ func (n *node) scene() *scene {
 	n.allow("", everything(), nil)
 	n.scenes++
 	prefix := fmt.Sprintf("s%d-", n.scenes)
+	topics, groups := n.owners[kmsg.ACLResourceTypeTopic]+prefix, n.owners[kmsg.ACLResourceTypeGroup]+prefix
 	s := &scene{
-		node: n, prefix: prefix, topic: prefix + "topic", fresh: prefix + "fresh", group: prefix + "group",
-		transaction: prefix + "transaction", user: prefix + "user",
+		node: n, prefix: groups, topic: topics + "topic", fresh: topics + "fresh", group: groups + "group",
+		transaction: n.owners[kmsg.ACLResourceTypeTransactionalId] + prefix + "transaction", user: prefix + "user",
 	}
 	created := s.does(kmsg.CreateTopics, 7, createTopic(s.topic)).(*kmsg.CreateTopicsResponse)
 	s.id = created.Topics[0].TopicID
