@@ -2,6 +2,7 @@ package records_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -12,7 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/chroniktest"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
+	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/adminclient/records"
+	"github.com/chronik-go/chronik/internal/show"
 )
 
 // A user whose quota lets a batch through in minutes only is waited for.
@@ -87,4 +91,34 @@ func TestAWriteShowsTheReasonOfTheBroker(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAWriteSaysAtOnceThatTheStorageIsUsedUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const reason = "the tenant teama has used up its storage"
+		b := chroniktest.Start(t, chroniktest.Topics(1, "a-orders"))
+		var notes strings.Builder
+		write := func(within time.Duration) error {
+			ctx, cancel := context.WithTimeout(t.Context(), within)
+			defer cancel()
+			notes.Reset()
+			s := &ops.Session{
+				Context: ctx, Printer: show.NewPrinter(io.Discard, false, false), Notes: &notes,
+				Client: func(options ...kgo.Opt) (*kgo.Client, error) { return b.Client(t, options...), nil },
+			}
+			if err := (&access.SetTenant{Name: "teama", Prefix: new("a-"), Storage: new("1"), Yes: true}).Run(s); err != nil {
+				t.Fatal(err)
+			}
+			return (&records.Write{Topic: "a-orders", Input: strings.NewReader("a\n"), Compression: "none"}).Run(s)
+		}
+		if err := write(time.Hour); err != nil {
+			t.Fatal(err)
+		}
+		if err := write(time.Second); err == nil || strings.Count(notes.String(), reason) != 1 {
+			t.Errorf("after a second: got %v and the notes %q", err, &notes)
+		}
+		if err := write(time.Hour); !errors.Is(err, kgo.ErrRecordTimeout) || !strings.Contains(err.Error(), reason) {
+			t.Errorf("in the end: got %v", err)
+		}
+	})
 }
