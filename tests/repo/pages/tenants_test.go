@@ -18,6 +18,7 @@ func TestShareACluster(t *testing.T) {
 	o.asAdmin("topic create invoices")
 	o.followAll(read(strings.Split(o.open("share-a-cluster.md"), "\n")))
 
+	o.prints(`chronik-server completion bash -- "chronik-server tenant show --ca cluster/certs/ca.pem te"`, "teama")
 	o.asAdmin("user set bob --new-password-file ann.password")
 	o.run(laptop, `echo '"string"' > order.avsc`)
 	prints := func(user, line, words string) {
