@@ -260,10 +260,10 @@ func planPrefix(s *ops.Session, client *kgo.Client, plan *ops.Plan, before Tenan
 	next.Usage = tenants.Usage{}
 	var gained []string
 	for _, topic := range topics.Sorted() {
-		if (tenants.Set{&next.Tenant}).OfTopic(topic.Topic) != nil {
+		if next.OwnsTopic(topic.Topic) {
 			next.Usage.Topics++
 			next.Usage.Partitions += len(topic.Partitions)
-			if before.Prefix == "" || (tenants.Set{&before.Tenant}).OfTopic(topic.Topic) == nil {
+			if !before.OwnsTopic(topic.Topic) {
 				gained = append(gained, topic.Topic)
 			}
 		}

@@ -28,6 +28,11 @@ var (
 // Tenant is a tenant with its usage.
 type Tenant struct{ tenants.Status }
 
+// OwnsTopic reports whether a topic belongs to the tenant. A tenant that does not exist yet has none.
+func (t Tenant) OwnsTopic(name string) bool {
+	return t.Prefix != "" && (tenants.Set{&t.Tenant}).OfTopic(name) != nil
+}
+
 // TenantLimit is one limit of a tenant with its usage.
 type TenantLimit struct {
 	Name        string // as the flag of tenant set, with a space for a hyphen

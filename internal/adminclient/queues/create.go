@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/adminclient/access"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/show"
@@ -178,7 +179,7 @@ func (c *cluster) checkBroker(letters string, ofQueue map[string]string) (maxByt
 }
 
 // planDeadLetters returns the step that makes a topic take the dead letters of jobs of up to maxBytes. A new
-// one keeps them until they are replayed or deleted.
+// one keeps them until they are replayed or deleted, or as long as its tenant allows.
 func (c *cluster) planDeadLetters(name string, maxBytes int64) (step, error) {
 	has, err := c.describe(topic(name))
 	wanted := map[string]string{kafkaconfig.DeadLettersEnabled: "true"}
@@ -189,7 +190,17 @@ func (c *cluster) planDeadLetters(name string, maxBytes int64) (step, error) {
 	if !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return func(validateOnly bool) error { return c.alter(topic(name), wanted, validateOnly) }, err
 	}
-	wanted[kafkaconfig.RetentionMillis], wanted[kafkaconfig.RetentionBytes] = "-1", "-1"
+	all, _ := new(access.ListTenants).Result(c.Session) // If a bound is missed, the creation is refused for it.
+	for _, key := range []string{kafkaconfig.RetentionMillis, kafkaconfig.RetentionBytes} {
+		wanted[key] = "-1"
+		for _, t := range all {
+			if most := t.Bounds[key].Max; most > 0 && t.OwnsTopic(name) {
+				wanted[key] = strconv.FormatInt(most, 10)
+				c.Note("Warning: %s keeps dead letters only up to %s=%s, the bound of the tenant %s.", name, key,
+					ops.ReadableConfig(key, wanted[key]), t.Name)
+			}
+		}
+	}
 	wanted[kafkaconfig.CleanupPolicy] = kafkaconfig.PolicyDelete
 	return c.createTopic(name, -1, wanted), nil
 }

@@ -173,9 +173,11 @@ func (n *node) addSubject(prefix string) func(string) string {
 	association := batch.Record{Timestamp: time.Now().UnixMilli(), Key: key, Value: []byte(`{"resourceId":"shared"}`)}
 	r := (&scene{topic: systemtopics.Schemas}).request(kmsg.Produce, 9).(*kmsg.ProduceRequest)
 	r.Acks, r.TimeoutMillis, r.Topics[0].Partitions[0].Records = -1, 5000, batch.Build(batch.Options{}, association)
-	if got := codes(n.administer(r)); got != "" {
+	n.allow("", everything(), nil)
+	if got := codes(n.ask(r)); got != "" {
 		n.t.Fatal(got)
 	}
+	n.rule(nil)
 	return strings.NewReplacer("{subject}", subject, "{schema}", schema, "{id}", fmt.Sprint(stored.ID),
 		"{guid}", stored.GUID, "{version}", "1", "{resource}", "shared", "{namespace}", "all", "{context}", ".eu").Replace
 }
@@ -286,8 +288,12 @@ func (n *node) checkPageInTenant(user caller, line consoleRoute) {
 			}
 			return
 		}
+		denied := cmp.Or(line.denied, 403)
+		if strings.HasSuffix(line.route, " move") && slices.Contains(foreignTypes, kmsg.ACLResourceTypeTopic) {
+			denied = 400 // The offsets of a foreign topic are hidden, so the group has none to move.
+		}
 		if hidden == "" {
-			n.expectInTenant(user, request, body, cmp.Or(line.denied, 403))
+			n.expectInTenant(user, request, body, denied)
 		} else if _, text := n.send(user, request, body); strings.Contains(text, hidden) {
 			n.t.Errorf("%s shows %s to another tenant", request, hidden)
 		}

@@ -18,7 +18,7 @@ func TestShareACluster(t *testing.T) {
 	o.asAdmin("topic create invoices")
 	o.followAll(read(strings.Split(o.open("share-a-cluster.md"), "\n")))
 
-	o.prints(`chronik-server completion bash -- "chronik-server tenant show --ca cluster/certs/ca.pem te"`, "teama")
+	o.prints(`chronik-server completion bash -- "chronik-server tenant show --ca cluster/certs/ca.pem te" te`, "teama")
 	o.asAdmin("user set bob --new-password-file ann.password")
 	o.run(laptop, `echo '"string"' > order.avsc`)
 	prints := func(user, line, words string) {
@@ -45,7 +45,8 @@ func TestShareACluster(t *testing.T) {
 	for _, one := range [][2]string{
 		{"$ topic set teama-bob retention.ms=2d", "teama-bob"}, {"! $ topic set teama-bob retention.ms=8d", "allows retention.ms"},
 		{"$ topic delete teama-bob --yes", "deleted"}, {"$ schema delete teama-bob-value --yes", "teama-bob-value"},
-		{"$ queue create teama-jobs --group teama-workers", "dlq.teama-jobs"}, {"$ queue show", "teama-jobs"},
+		{"$ queue create teama-jobs --group teama-workers", "keeps dead letters only up to retention.ms=604800000"},
+		{"$ queue show", "teama-jobs"},
 	} {
 		prints("ann", one[0], one[1])
 	}
