@@ -8,18 +8,25 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 )
 
+// maxNewcomerDebt is the throttle time of a tenant above which a connection has to wait before its first produce
+// is accepted. Otherwise a client could escape the limit by connecting again for each request.
+const maxNewcomerDebt = 5 * time.Second
+
 // TenantAccount charges the traffic of one connection to the tenants that own its topics. Callers charge only
 // what they have authorized, so that nobody else can use up a tenant's throughput. It is safe for concurrent
 // use. A nil TenantAccount counts nothing.
+//
+// A producer is throttled by muting its connection. A consumer is not muted, since it may read other topics
+// too: it gets no records of the tenant until the throttle time has passed.
 type TenantAccount struct {
-	tenants *Tenants
-	debt    atomic.Pointer[tenantDebt] // nil unless the connection is throttled
+	tenants   *Tenants
+	debt      atomic.Pointer[tenantDebt] // nil unless the connection is muted
+	isRegular atomic.Bool                // A produce was accepted, or the connection has waited for its turn.
 }
 
-// tenantDebt is the reason for which a connection is throttled.
+// tenantDebt is the reason for which a connection is muted.
 type tenantDebt struct {
 	topic string
-	key   quotas.Key
 	until time.Duration // on the clock of the Manager
 }
 
@@ -34,54 +41,28 @@ func (l *Tenants) Account() *TenantAccount {
 // IsNeeded reports whether the cluster has tenants.
 func (a *TenantAccount) IsNeeded() bool { return a != nil && len(a.tenants.read()) > 0 }
 
-// Produced charges the bytes of a batch, which each of the replicas stores.
-func (a *TenantAccount) Produced(topic string, bytes, replicas int) {
-	if u, _ := a.charge(topic, quotas.ProducerByteRate, int64(bytes)); u != nil {
-		u.written.Add(int64(bytes * replicas))
+// Produce charges the bytes of a request, and reports whether it may be served.
+func (a *TenantAccount) Produce(topic string, bytes int) (isAdmitted bool) {
+	wait, _ := a.charge(topic, quotas.ProducerByteRate, 0)
+	if isAdmitted = wait <= maxNewcomerDebt || a.isRegular.Load(); isAdmitted {
+		wait, _ = a.charge(topic, quotas.ProducerByteRate, int64(bytes))
 	}
+	if wait == 0 {
+		return isAdmitted
+	}
+	if isAdmitted {
+		a.isRegular.Store(true)
+	}
+	next := &tenantDebt{topic, a.tenants.manager.time() + wait}
+	if old := a.debt.Load(); old == nil || old.until < next.until {
+		a.debt.Store(next) // Only the actor of the connection sets a debt.
+		a.tenants.manager.Throttled(quotas.ProducerByteRate, wait)
+	}
+	return isAdmitted
 }
 
-// Fetched charges the bytes of a response.
-func (a *TenantAccount) Fetched(topic string, bytes int64) {
-	a.charge(topic, quotas.ConsumerByteRate, bytes)
-}
-
-// MayFetch returns how many bytes a response with records of a topic may have: those of one second.
-func (a *TenantAccount) MayFetch(topic string) int {
-	if _, share := a.charge(topic, quotas.ConsumerByteRate, 0); share > 0 {
-		return int(min(math.Ceil(share), math.MaxInt32))
-	}
-	return math.MaxInt32
-}
-
-// charge returns a nil use if the topic has no tenant, and else also this node's share of the limit.
-func (a *TenantAccount) charge(topic string, k quotas.Key, bytes int64) (_ *use, share float64) {
-	if a == nil {
-		return nil, 0
-	}
-	t := a.tenants.read().OfTopic(topic)
-	if t == nil {
-		return nil, 0
-	}
-	u, now := a.tenants.use(t.Name), a.tenants.manager.time()
-	wait, share := u.flows[k].charge(now, limitOf(t, k), bytes)
-	for wait > 0 {
-		old := a.debt.Load()
-		if old != nil && old.until >= now+wait {
-			break
-		}
-		if a.debt.CompareAndSwap(old, &tenantDebt{topic, k, now + wait}) {
-			if old == nil {
-				a.tenants.manager.Throttled(k, wait)
-			}
-			break
-		}
-	}
-	return u, share
-}
-
-// Wait returns the throttle time of the connection. It is shorter if the limit has been raised meanwhile.
-func (a *TenantAccount) Wait() (wait time.Duration) {
+// Wait returns for how long the connection is muted. That is shorter if the limit has been raised meanwhile.
+func (a *TenantAccount) Wait() time.Duration {
 	if a == nil {
 		return 0
 	}
@@ -89,13 +70,40 @@ func (a *TenantAccount) Wait() (wait time.Duration) {
 	if debt == nil {
 		return 0
 	}
-	now := a.tenants.manager.time()
-	if t := a.tenants.read().OfTopic(debt.topic); t != nil && now < debt.until {
-		wait, _ = a.tenants.use(t.Name).flows[debt.key].charge(now, limitOf(t, debt.key), 0)
+	wait, _ := a.charge(debt.topic, quotas.ProducerByteRate, 0)
+	if wait = min(wait, debt.until-a.tenants.manager.time()); wait > 0 {
+		return wait
 	}
-	if wait == 0 {
-		a.debt.CompareAndSwap(debt, nil)
-		return 0
+	a.isRegular.Store(true)
+	a.debt.CompareAndSwap(debt, nil)
+	return 0
+}
+
+// Fetched charges the bytes of a response.
+func (a *TenantAccount) Fetched(topic string, bytes int64) {
+	if wait, _ := a.charge(topic, quotas.ConsumerByteRate, bytes); wait > 0 {
+		a.tenants.manager.Throttled(quotas.ConsumerByteRate, wait)
 	}
-	return min(wait, debt.until-now)
+}
+
+// MayFetch returns for how long a topic's records must be withheld, and how many bytes this node may send of
+// them in a second. Without a limit that is math.MaxInt32.
+func (a *TenantAccount) MayFetch(topic string) (wait time.Duration, bytes int) {
+	wait, share := a.charge(topic, quotas.ConsumerByteRate, 0)
+	if share == 0 {
+		return 0, math.MaxInt32
+	}
+	return wait, int(min(math.Ceil(share), math.MaxInt32))
+}
+
+// charge is flow.charge for the tenant of a topic, if it has one.
+func (a *TenantAccount) charge(topic string, k quotas.Key, bytes int64) (wait time.Duration, share float64) {
+	if a == nil {
+		return 0, 0
+	}
+	t := a.tenants.read().OfTopic(topic)
+	if t == nil {
+		return 0, 0
+	}
+	return a.tenants.use(t.Name).flows[k].charge(a.tenants.manager.time(), limitOf(t, k), bytes)
 }

@@ -29,10 +29,10 @@ type Counts struct {
 	Moved [directions]int64 `json:"moved,omitzero"`
 }
 
-// Peer is the latest report of another node.
-type Peer struct {
-	Instance uint64 // of its process
-	Counts   map[string]Counts
+// Report is what one node tells the others. It is empty while the cluster has no tenants.
+type Report struct {
+	At     time.Duration     `json:"at"` // since the node's process began
+	Counts map[string]Counts `json:"counts"`
 }
 
 // Tenants measures the storage and the throughput of all tenants. It is safe for concurrent use. A nil Tenants
@@ -43,12 +43,12 @@ type Tenants struct {
 	uses    sync.Map // from the name of a tenant to its *use
 
 	mutex sync.Mutex
-	peers map[uint64]map[string]Counts // by instance, at the last Update
+	peers map[uint64]Report // at the last Update
 }
 
 // NewTenants returns the Tenants of a node. read must return the current tenants, and must be cheap.
 func NewTenants(manager *Manager, read func() tenants.Set) *Tenants {
-	return &Tenants{manager: manager, read: read, peers: map[uint64]map[string]Counts{}}
+	return &Tenants{manager: manager, read: read}
 }
 
 // use is the usage of one tenant.
@@ -91,7 +91,7 @@ func (l *Tenants) IsFull(t *tenants.Tenant) bool {
 	return u.stored.Load()+u.written.Load() >= t.Storage
 }
 
-// Stored counts bytes that no producer has written, with all replicas, until the next Update measures them.
+// Stored counts bytes that are being written to a topic, with all replicas, until the next Update measures them.
 func (l *Tenants) Stored(topic string, bytes int) {
 	if l == nil {
 		return
@@ -116,64 +116,73 @@ func (l *Tenants) Complete(t *tenants.Tenant, usage tenants.Usage) tenants.Usage
 	return usage
 }
 
-// Update is called once a second with the reports of the nodes that run. measure returns Counts.Stored for this
-// node. The result is the report of this node.
-func (l *Tenants) Update(peers []Peer, measure func(*tenants.Tenant) int64) (own map[string]Counts) {
+// Update is called once a second with the latest reports of the nodes that run, by the instance of their
+// process. measure returns Counts.Stored for this node. The result is the report of this node.
+func (l *Tenants) Update(peers map[uint64]Report, measure func(*tenants.Tenant) int64) (own Report) {
 	if l == nil {
-		return nil
+		return own
 	}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	all := l.read()
-	own = make(map[string]Counts, len(all))
-	for _, t := range all {
-		own[t.Name] = l.update(t, peers, measure)
+	if all := l.read(); len(all) > 0 {
+		own = Report{l.manager.time(), make(map[string]Counts, len(all))}
+		for _, t := range all {
+			own.Counts[t.Name] = l.update(t, peers, measure)
+		}
 	}
 	for name := range l.uses.Range {
-		if _, exists := own[name.(string)]; !exists {
+		if _, exists := own.Counts[name.(string)]; !exists {
 			l.uses.Delete(name)
 		}
 	}
-	clear(l.peers)
-	for _, peer := range peers {
-		l.peers[peer.Instance] = peer.Counts
-	}
+	l.peers = peers
 	return own
 }
 
-func (l *Tenants) update(t *tenants.Tenant, peers []Peer, measure func(*tenants.Tenant) int64) (own Counts) {
+// remote is the traffic of the other nodes since the last Update.
+type remote struct {
+	bytes, busyNodes int64
+	span             time.Duration // in which it has moved: more than a second if reports were late
+}
+
+func (l *Tenants) update(t *tenants.Tenant, peers map[uint64]Report, measure func(*tenants.Tenant) int64,
+) (own Counts) {
 	u := l.use(t.Name)
 	written := u.written.Load()
 	own.Stored = measure(t)
 	stored := own.Stored
-	var elsewhere, busyPeers [directions]int64
-	for _, peer := range peers {
-		now := peer.Counts[t.Name]
-		stored += now.Stored
-		before, known := l.peers[peer.Instance] // The first report of a peer has all its past traffic.
-		for k := range directions {
-			if moved := now.Moved[k] - before[t.Name].Moved[k]; known && moved > 0 {
-				elsewhere[k] += moved
-				busyPeers[k]++
+	var elsewhere [directions]remote
+	for instance, now := range peers {
+		stored += now.Counts[t.Name].Stored
+		before, known := l.peers[instance] // The first report of a peer has all its past traffic.
+		for k := range elsewhere {
+			if moved := now.Counts[t.Name].Moved[k] - before.Counts[t.Name].Moved[k]; known && moved > 0 {
+				elsewhere[k].bytes += moved
+				elsewhere[k].busyNodes++
+				if before.At > 0 {
+					elsewhere[k].span = max(elsewhere[k].span, now.At-before.At)
+				}
 			}
 		}
 	}
 	u.stored.Store(stored)
 	u.written.Add(-written)
 	for k := range directions {
-		own.Moved[k] = u.flows[k].update(l.manager.time(), limitOf(t, k), elsewhere[k], busyPeers[k])
+		own.Moved[k] = u.flows[k].update(l.manager.time(), limitOf(t, k), elsewhere[k])
 	}
 	return own
 }
 
-// update takes the traffic of the other nodes in the last second, and returns that of this node since its start.
-func (f *flow) update(now time.Duration, limit float64, elsewhere, busyPeers int64) int64 {
+// update takes the traffic of the other nodes, and returns that of this node since its start.
+func (f *flow) update(now time.Duration, limit float64, elsewhere remote) int64 {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	f.recent, f.counted = f.moved-f.counted+elsewhere, f.moved
-	if hadLimit := f.total != nil; f.follow(now, limit) && hadLimit {
-		f.total.charge(now, cost(float64(elsewhere), limit), totalBurst)
-		f.share = f.share.successor(now, max(limit-float64(elsewhere), limit/float64(busyPeers+1)))
+	late := max(0, elsewhere.span-time.Second)
+	rate := float64(elsewhere.bytes) / (time.Second + late).Seconds()
+	f.recent, f.counted = f.moved-f.counted+int64(rate), f.moved
+	if f.follow(now, limit) {
+		f.total.charge(now-late, cost(float64(elsewhere.bytes), limit), totalBurst)
+		f.share = f.share.successor(now, max(limit-rate, limit/float64(elsewhere.busyNodes+1)))
 	}
 	return f.moved
 }
@@ -199,7 +208,10 @@ func (f *flow) charge(now time.Duration, limit float64, bytes int64) (wait time.
 	if f.moved += bytes; !f.follow(now, limit) {
 		return 0, 0
 	}
-	own, _ := f.share.charge(now, cost(float64(bytes), f.share.rate), shareBurst)
-	all, _ := f.total.charge(now, cost(float64(bytes), limit), totalBurst)
-	return max(0, own, all), f.share.rate
+	if bytes > 0 {
+		f.share.charge(now, cost(float64(bytes), f.share.rate), shareBurst)
+		f.total.charge(now, cost(float64(bytes), limit), totalBurst)
+	}
+	paid := max(time.Duration(f.share.paid.Load())-shareBurst, time.Duration(f.total.paid.Load())-totalBurst)
+	return max(0, paid-now), f.share.rate
 }

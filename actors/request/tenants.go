@@ -28,8 +28,8 @@ func (e *Env) TenantStatus(t *tenants.Tenant) tenants.Status {
 	return tenants.Status{Tenant: *t, Usage: usage, Mirror: image.MirrorOfTenant(e.Image(), t)}
 }
 
-// FetchAccount returns the account that is charged with the fetches of client c, or nil for a standby. A
-// throttle would hold up all topics on its connection. Anybody can choose the client id, so it counts only
+// FetchAccount returns the account that is charged with the fetches of client c, or nil for a standby,
+// which must not fall behind for a tenant's consumers. Anybody can choose the client id, so it counts only
 // with one of the permissions on the cluster that a mirror has for cuts and for users.
 func (e *Env) FetchAccount(c Client) *quota.TenantAccount {
 	if c.ID == MirrorClientID && (e.May(c, acl.ClusterAction, acl.Cluster) || e.May(c, acl.Alter, acl.Cluster)) {

@@ -34,7 +34,7 @@ import (
 //	controller_mutation_rate  a request begins                     actors/request; the actor reads the
 //	                                                               throttle time from the response
 //	connection_creation_rate  a connection begins                  the reader
-//	throughput of a tenant    records are accepted or sent         actors/request, which knows their topics
+//	produce rate of a tenant  a request is authorized              actors/request, which knows its topics
 //
 // A fetch that begins while consumer_byte_rate is exhausted gets an empty response. Other fetches are
 // limited to the remaining quota, with a small minimum.
@@ -220,9 +220,6 @@ func millisOf(d time.Duration) int32 {
 // fetch lowers the MaxBytes of a fetch to the client's remaining quota. It reports whether the response must
 // be empty.
 func (t *throttle) fetch(r *protocol.Request) (empty bool) {
-	if t.tenants.Wait() > 0 {
-		return true
-	}
 	if !t.manager.Has(quotas.ConsumerByteRate) {
 		return false
 	}

@@ -125,7 +125,13 @@ func (p *Planner) withBoundedDefaults(tail *image.Image, r CreateTopic) map[stri
 			configs[name] = new(strconv.FormatInt(bound.Nearest(value), 10))
 		}
 	}
-	maps.Copy(configs, r.Configs)
+	for name, value := range r.Configs {
+		configs[name] = value
+		most := t.Bounds[name].Max
+		if most > 0 && value != nil && *value == "-1" && strings.HasPrefix(r.Name, tenants.DeadLetterPrefix) {
+			configs[name] = new(strconv.FormatInt(most, 10)) // Workers ask to keep dead letters as long as possible.
+		}
+	}
 	return configs
 }
 
@@ -164,5 +170,8 @@ func CheckBounds(t *tenants.Tenant, name string, layers kafkaconfig.Layers, curr
 func topicNumber(layers kafkaconfig.Layers, configs image.Configs, name string) (_ int64, isSet bool) {
 	layers.Topic = configs
 	value, err := strconv.ParseInt(strings.TrimSpace(layers.TopicValue(name)), 10, 64)
+	if whole, isLocal := strings.CutPrefix(name, "local."); isLocal && value == -2 { // It follows the whole log.
+		return topicNumber(layers, configs, whole)
+	}
 	return value, err == nil
 }

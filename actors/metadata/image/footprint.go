@@ -20,6 +20,7 @@ func (i *Image) Footprint() map[string]capacity.Amount {
 		"credential":     {Count: int64(i.users.Len()), Bytes: i.users.Bytes()},
 		"token":          {Count: int64(i.tokens.Len()), Bytes: i.tokens.Bytes()},
 		"quota":          {Count: int64(i.quotas.Len()), Bytes: i.quotas.Bytes()},
+		"tenant":         StoredTenants(i).footprint(""),
 		"topic config":   i.configFootprints.topics,
 		"group config":   i.configFootprints.groups,
 		"client metrics": i.configFootprints.clientMetrics,

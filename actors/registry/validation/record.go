@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
@@ -157,6 +158,10 @@ func (p *partCheck) parse(identifier schema.Identifier) error {
 			return errUnregistered
 		}
 		id = found.ID
+	}
+	isVisible := func(subject string) bool { return !p.rules.IsHidden(subject) }
+	if p.rules.IsHidden != nil && !slices.ContainsFunc(p.catalog.SubjectsOf(registryContext, id), isVisible) {
+		return errUnregistered
 	}
 	parsed, err := p.catalog.Parsed(registryContext, id)
 	switch {

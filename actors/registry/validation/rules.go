@@ -12,6 +12,9 @@ type Rules struct {
 	MaxMessageBytes int // The topic's max.message.bytes.
 	// Redact leaves out why a payload is invalid, which can quote the payload. It is for errors that are logged.
 	Redact bool
+	// IsHidden reports whether a subject is another tenant's. A schema that only such subjects have counts as
+	// unregistered, so that no error tells of it. It may be nil.
+	IsHidden func(subject string) bool
 }
 
 // The parts of a record, as subjects and messages name them.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -35,6 +36,12 @@ func EstimateResponseSize(env *request.Env, r *protocol.Request, decoded int) in
 		estimate += int64(env.Image().PartitionCount()) * partitionBytes
 	case *kmsg.DescribeConfigsRequest:
 		estimate += int64(len(body.Resources)) * configsBytes
+		for _, resource := range body.Resources {
+			if resource.ResourceType == admintag.TenantResource {
+				estimate += env.Image().Footprint()["tenant"].Bytes
+				break // Repetitions of a resource are bounded, and a client without permissions sees one tenant.
+			}
+		}
 	case *kmsg.DescribeGroupsRequest:
 		estimate += int64(len(body.Groups)) * groupBytes
 	case *kmsg.ConsumerGroupDescribeRequest:

@@ -63,19 +63,31 @@ func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pen
 	return w
 }
 
-// limitToTenants lowers the size of the response to a second's throughput of its topics' tenants.
+// limitToTenants withholds the records of the tenants that have exceeded their throughput, and ends the wait when
+// one of them may go on. If all topics have a limit, the response has at most the bytes of one second.
 func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
 	if !account.IsNeeded() {
 		return
 	}
-	topic := ""
+	topic, wait, most := "", time.Duration(0), 0
 	for i := range w.items {
-		if replica := w.items[i].replica; replica != nil && replica.Topic != topic {
-			topic = replica.Topic
-			w.limits.maxBytes = min(w.limits.maxBytes, account.MayFetch(topic))
+		one := &w.items[i]
+		if one.replica == nil {
+			continue
+		}
+		if one.replica.Topic != topic {
+			var bytes int
+			topic = one.replica.Topic
+			wait, bytes = account.MayFetch(topic)
+			most = max(most, bytes)
+		}
+		if one.isWithheld = wait > 0; one.isWithheld {
+			w.maxWait = min(w.maxWait, wait)
 		}
 	}
-	w.minBytes = min(w.minBytes, w.limits.maxBytes)
+	if most > 0 {
+		w.limits.maxBytes, w.minBytes = min(w.limits.maxBytes, most), min(w.minBytes, most)
+	}
 }
 
 // readPartitions reads all partitions and reports whether the fetch can complete.

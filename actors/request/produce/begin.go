@@ -120,7 +120,7 @@ func (b *planner) begin() {
 
 func (b *planner) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceResponseTopic) {
 	described := b.describe(t)
-	found, err := b.find(t.Topic, described)
+	found, err := b.find(t, described)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		one := &answer.Partitions[i]
@@ -139,10 +139,8 @@ func (b *planner) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceRespons
 			b.gather.refuse(refOf(replica), one, err)
 			continue
 		}
-		if placed, exists := described.Partition(p.Partition); exists && b.client.Tenants.IsNeeded() {
-			b.client.Tenants.Produced(described.Name, len(p.Records), len(placed.Replicas))
-		}
-		b.propose(replica, p.Records, one)
+		stored := b.propose(replica, p.Records, one)
+		b.countStored(described, p.Partition, len(p.Records), stored)
 	}
 }
 
@@ -156,7 +154,8 @@ func (b *planner) describe(t *kmsg.ProduceRequestTopic) *image.Topic {
 }
 
 // find authorizes the client and returns the local replicas of a topic, or nil if this node has none open.
-func (b *planner) find(name string, described *image.Topic) (found *partition.Topic, err error) {
+func (b *planner) find(t *kmsg.ProduceRequestTopic, described *image.Topic) (found *partition.Topic, _ error) {
+	name := t.Topic
 	if b.refusal != nil {
 		return nil, b.refusal
 	}
@@ -177,7 +176,33 @@ func (b *planner) find(name string, described *image.Topic) (found *partition.To
 	if err := controller.CheckWritable(b.env.GuardOf(b.env.Image(), described)); err != nil {
 		return nil, err
 	}
-	return found, b.env.CheckStorage(described)
+	return found, b.admitToTenant(described, t)
+}
+
+// admitToTenant charges the records for a topic to its tenant, and returns a retriable error if they have to wait.
+// Refused records count too, so that a tenant without storage cannot flood the node.
+func (b *planner) admitToTenant(described *image.Topic, t *kmsg.ProduceRequestTopic) error {
+	if b.client.Tenants.IsNeeded() {
+		bytes := 0
+		for i := range t.Partitions {
+			bytes += len(t.Partitions[i].Records)
+		}
+		if !b.client.Tenants.Produce(described.Name, bytes) {
+			return protocol.Errorf(protocol.RequestTimedOut, "the topic's tenant has exceeded its produce rate")
+		}
+	}
+	return b.env.CheckStorage(described)
+}
+
+// countStored adds a batch to the storage of its tenant. If the broker has made it larger by recompressing it,
+// that counts towards the tenant's throughput too.
+func (b *planner) countStored(topic *image.Topic, partition int32, received, stored int) {
+	if p, exists := topic.Partition(partition); exists && b.client.Tenants.IsNeeded() {
+		b.env.Tenants.Stored(topic.Name, stored*len(p.Replicas))
+		if stored > received {
+			b.client.Tenants.Produce(topic.Name, stored-received)
+		}
+	}
 }
 
 // ready returns an error if the replica cannot accept an append: this node is not its leader, its disk is
@@ -213,25 +238,26 @@ func (b *planner) missingReplica(topic *image.Topic, index int32) (partitionRef,
 	return partitionRef{group: p.Group}, protocol.Errorf(protocol.NotLeaderOrFollower, "")
 }
 
-// propose checks the records against the rules of the topic and adds them to the proposals.
+// propose checks the records against the rules of the topic and adds them to the proposals. It
+// returns the size of the batch that is to be stored, or 0.
 func (b *planner) propose(replica *partition.Replica, records []byte,
 	answer *kmsg.ProduceResponseTopicPartition,
-) {
+) (bytes int) {
 	liveness.Advance()
 	if err := b.authorizeTargetOffset(records); err != nil {
 		b.gather.refuse(refOf(replica), answer, err)
-		return
+		return 0
 	}
 	checked, schemaRules, err := b.checkAll(replica, records)
 	if err != nil {
 		b.gather.refuse(refOf(replica), answer, err)
-		return
+		return 0
 	}
 	one := Proposal{Replica: replica, Append: checked, Token: uint64(len(b.proposals))}
 	if checked.Batch.IsTransactional() {
 		if err := b.gather.transaction.verify(&one, b.now); err != nil {
 			b.gather.refuse(refOf(replica), answer, err)
-			return
+			return 0
 		}
 	}
 	if schemaRules != nil {
@@ -242,6 +268,7 @@ func (b *planner) propose(replica *partition.Replica, records []byte,
 		partitionRef: refOf(replica), answer: answer, minISR: b.minISR(replica),
 	})
 	b.gather.open++
+	return len(checked.Batch)
 }
 
 // authorizeTargetOffset rejects a batch with a target offset (see batch.Batch.Place) unless the client has

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/registry/validation"
 	"github.com/chronik-go/chronik/actors/request"
@@ -50,6 +52,14 @@ func (b *planner) checkWithSchemas(replica *partition.Replica, records []byte,
 	rules := validation.Rules{
 		SchemaValidation: config.SchemaValidation, Topic: replica.Topic, MaxMessageBytes: config.MaxMessageBytes,
 		Redact: b.request.Acks == 0, // Without a response, the error goes to the node's log.
+	}
+	if b.client.Tenants.IsNeeded() {
+		env, client := b.env, b.client
+		rules.IsHidden = func(subject string) bool {
+			on := acl.Subject(subject)
+			return env.Image().ACLs().OwnerOf(on) != nil && !env.May(client, acl.Read, on) &&
+				env.Image().ACLs().OwnerOf(on) != image.Tenants(env.Image()).OfTopic(replica.Topic)
+		}
 	}
 	fastPath := validation.NewFastPath(registryOf(b.env), &rules)
 	checked, err := check(records, config, b.request.Version, b.now, fastPath)

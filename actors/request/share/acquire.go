@@ -179,8 +179,9 @@ func (a *Actor) acquire(one *sessionPartition) bool {
 		a.fail(one, code)
 		return false
 	}
-	if topic := a.env.Image().TopicByID(one.Topic); topic != nil && a.client.Tenants.IsNeeded() {
-		w.limits.MaxBytes = min(w.limits.MaxBytes, a.client.Tenants.MayFetch(topic.Name))
+	if a.client.Tenants.IsNeeded() && !a.limitToTenant(one) {
+		a.pass(one)
+		return false
 	}
 	one.ready, one.bytes = false, 0
 	w.acquiring = one
@@ -189,6 +190,22 @@ func (a *Actor) acquire(one *sessionPartition) bool {
 		message.Key, message.ReplyTo, message.Waiter, message.Token = one.Key, replyTo, a.self, one.token
 		return message
 	})
+	return true
+}
+
+// limitToTenant keeps the request in progress to the throughput of a partition's tenant, and reports whether it
+// may have records of that partition now.
+func (a *Actor) limitToTenant(one *sessionPartition) bool {
+	topic, w := a.env.Image().TopicByID(one.Topic), a.pending
+	if topic == nil {
+		return true
+	}
+	wait, bytes := a.client.Tenants.MayFetch(topic.Name)
+	if wait > 0 {
+		w.maxWait = min(w.maxWait, wait)
+		return false
+	}
+	w.limits.MaxBytes = min(w.limits.MaxBytes, bytes)
 	return true
 }
 

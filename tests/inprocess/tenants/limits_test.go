@@ -175,3 +175,45 @@ func TestARemovedLimitEndsTheThrottling(t *testing.T) {
 		}
 	})
 }
+
+func TestAThrottledTenantHoldsUpNoOtherTopicOfItsConsumer(t *testing.T) {
+	inScene(t, 1, tenants.Tenant{ConsumeRate: recordBytes}, func(s *scene) {
+		s.must(s.create("a-1", 1), s.create("b", 1))
+		producer, consumer := s.producer(), s.Client(s.t, kgo.ConsumeTopics("a-1", "b"))
+		s.must(s.produce(producer, "a-1", 50, time.Minute))
+		s.consume(consumer, 50) // The tenant now owes 50 seconds.
+		s.must(s.produce(producer, "a-1", 1, time.Minute), s.produce(producer, "b", 1, time.Minute))
+		if got := consumer.PollFetches(s.within(time.Second)).Records(); len(got) != 1 || got[0].Topic != "b" {
+			s.t.Fatalf("got %v, want only the record of b", got)
+		}
+		fresh := s.Client(s.t, kgo.ConsumeTopics("a-1"))
+		if waited := took(func() { s.consume(fresh, 1) }); waited < 40*time.Second {
+			s.t.Fatalf("a new connection got a record after %v, want it to wait for the tenant", waited)
+		}
+	})
+}
+
+func TestConnectingAgainEscapesNoProduceRate(t *testing.T) {
+	inScene(t, 1, tenants.Tenant{ProduceRate: recordBytes}, func(s *scene) {
+		s.must(s.create("a-1", 1))
+		elapsed := took(func() {
+			for range 30 {
+				producer := s.producer()
+				s.must(s.produce(producer, "a-1", 1, time.Hour))
+				producer.Close()
+			}
+		})
+		if elapsed < 23*time.Second { // A burst of 1 s and a debt of 5 s are free, as is the last request.
+			s.t.Fatalf("the records of 30 s took %v", elapsed)
+		}
+	})
+}
+
+func TestDeadLettersAreKeptAsLongAsTheBoundAllows(t *testing.T) {
+	inScene(t, 1, tenants.Tenant{Bounds: map[string]tenants.Bound{"retention.ms": {Max: 86400000}}}, func(s *scene) {
+		s.must(s.create("dlq.a-1", 1, "retention.ms", "-1"))
+		if got := s.config("dlq.a-1", "retention.ms"); got != "86400000" {
+			s.t.Fatalf("got the retention %s, want the bound", got)
+		}
+	})
+}

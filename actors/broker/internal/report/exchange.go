@@ -33,7 +33,7 @@ type notice struct {
 	MaxReplicas int  `json:"max_replicas,omitempty"` // see Reporter.maxReplicas
 	IsCopy      bool `json:"is_copy,omitempty"`      // see Reporter.isCopy
 
-	Tenants map[string]quota.Counts `json:"tenants,omitempty"`
+	Tenants quota.Report `json:"tenants,omitzero"`
 }
 
 // exchange sends the findings of this node to its peers, and keeps theirs. It runs on timers, so that no
@@ -50,11 +50,11 @@ type exchange struct {
 
 	sending   sync.Mutex // keeps the notices in order, and guards the following fields
 	sent      []byte
-	sentTo    []uint64                // the instances of the peers that were linked then
-	unchanged int                     // rounds since then
-	unsettled int                     // rounds; see settleRounds
-	found     int                     // the Count of the last findings
-	tenants   map[string]quota.Counts // see observeTenants
+	sentTo    []uint64     // the instances of the peers that were linked then
+	unchanged int          // rounds since then
+	unsettled int          // rounds; see settleRounds
+	found     int          // the Count of the last findings
+	tenants   quota.Report // see observeTenants
 }
 
 // Start begins to share the findings of this node, and to store its reports of loss through the metadata

@@ -17,11 +17,11 @@ import (
 // and keeps that of this node for them.
 func (r *Reporter) observeTenants() {
 	i := r.Current.Image()
-	var peers []quota.Peer
+	peers := map[uint64]quota.Report{}
 	if r.Peers != nil {
 		for _, peer := range r.linked() {
 			if last, heard := r.exchange.noticeOf(peer); heard {
-				peers = append(peers, quota.Peer{Instance: last.Instance, Counts: last.Tenants})
+				peers[last.Instance] = last.Tenants
 			}
 		}
 	}
@@ -43,7 +43,7 @@ func (r *Reporter) ledBytes(topic *image.Topic) (bytes int64) {
 	for _, p := range topic.Partitions {
 		if replica := local.Replica(p.Index); replica != nil {
 			if view, leadership := replica.Observe(); view != nil && leadership.Ready {
-				bytes += int64(view.Available(view.LocalStart())) * int64(len(p.Replicas)-len(p.Removing))
+				bytes += view.Size() * int64(len(p.Replicas)-len(p.Removing))
 			}
 		}
 	}

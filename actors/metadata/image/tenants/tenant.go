@@ -17,8 +17,8 @@ import (
 // DeadLetterPrefix and the prefix of a tenant begin the names of its dead-letter topics.
 const DeadLetterPrefix = "dlq."
 
-// MaxPrincipals bounds the members and admins of a tenant together. A role can stand for more users.
-const MaxPrincipals = 1000
+// maxBytes bounds the stored form, which has to fit into a string of every version of the Kafka protocol.
+const maxBytes = 30_000
 
 // Tenant is a team's part of a cluster. A limit of 0 is no limit. The metadata, backups and the Kafka API
 // have it as JSON.
@@ -106,8 +106,8 @@ func (t *Tenant) Check() error {
 		return invalid("The prefix %s would cover dead-letter topics of other tenants.", t.Prefix)
 	case min(int64(t.Partitions), t.Storage, t.ProduceRate, t.ConsumeRate) < 0:
 		return invalid("The limits of a tenant cannot be negative.")
-	case len(t.Members)+len(t.Admins) > MaxPrincipals:
-		return invalid("A tenant has at most %d members and admins. A role can stand for more.", MaxPrincipals)
+	case len(t.String()) > maxBytes:
+		return invalid("A tenant has at most %d bytes with its members. A role can stand for more.", maxBytes)
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Bounds)) {
 		if b := t.Bounds[name]; min(b.Min, b.Max) < 0 || b == (Bound{}) || b.Max > 0 && b.Max < b.Min {

@@ -66,8 +66,10 @@ func planAlteration(env *request.Env, client request.Client, a *alteration, repl
 		return planTenant(env, client, a, validateOnly)
 	}
 	for _, one := range a.changes {
-		err := authorizeNamed(env, client, aclResourceOf(a.kind, a.name), one.Name, one.Value)
-		if err != nil && (one.Operation == controller.Set || one.Operation == controller.Append) {
+		if one.Operation == controller.Delete || one.Operation == controller.Subtract {
+			continue
+		}
+		if err := authorizeNamed(env, client, aclResourceOf(a.kind, a.name), one.Name, one.Value); err != nil {
 			return common.Change{Err: err, Done: true}
 		}
 	}

@@ -58,6 +58,9 @@ func planTenant(env *request.Env, client request.Client, a *alteration, validate
 	case next == nil && before == nil:
 		err = errNoTenant(a.name)
 	case next == nil:
+	case !env.Image().Reads(image.TenantFormat): // An older controller would take it for a broker config.
+		err = protocol.Errorf(protocol.UnsupportedVersion, "Tenants are possible as soon as all brokers of the "+
+			"cluster have joined and run this version or a newer one.")
 	case before != nil && image.MirrorOfTenant(env.Image(), before) != "" &&
 		!env.May(client, acl.Alter, acl.Cluster): // A changed tenant would no longer follow its source.
 		err = protocol.Errorf(protocol.PolicyViolation, "A mirror copies the tenant %s, so change it at the "+
