@@ -38,8 +38,8 @@ func (e *Env) FetchAccount(c Client) *quota.TenantAccount {
 	return c.Tenants
 }
 
-// CheckStorage returns an error if the tenant of a topic has used up its storage. It is retriable except for an
-// import, which suspends retention and so would wait in vain.
+// CheckStorage returns an error if the tenant of a topic has used up its storage. It is retriable except for
+// an import, which suspends retention and so would wait in vain.
 func (e *Env) CheckStorage(topic *image.Topic) error {
 	t := image.Tenants(e.Image()).OfTopic(topic.Name)
 	if t == nil || !e.Tenants.IsFull(t) || topic.Copy.CopiesFor(e.Image(), t) {

@@ -13,8 +13,8 @@ import (
 const (
 	// MirrorBroker has each Mirror as JSON, under its name.
 	MirrorBroker = PolicyBroker - 2
-	// MirroredAccessBroker says which ACLs, users, roles, quotas and tenants the mirrors have copied, so that they
-	// remove no others. It also has their cuts. Packages mirror/syncer and request/cuts define the entries.
+	// MirroredAccessBroker says which ACLs, users, roles, quotas and tenants the mirrors have copied, so that
+	// they remove no others. It also has their cuts. Packages mirror/syncer and request/cuts define the entries.
 	MirroredAccessBroker = PolicyBroker - 3
 )
 

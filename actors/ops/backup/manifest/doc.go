@@ -12,8 +12,8 @@
 // Topic.Covered and Partition.Records, without which topics would be restored empty. Version 3 adds
 // Manifest.Members, without which users would escape the DENY ACLs of their groups. Version 4 adds the
 // cut (cut.go), without which transactions would be restored in part. Version 5 adds Position.Finished,
-// without which share groups would deliver finished jobs again. Version 6 adds Manifest.Tenants, without which
-// their topics would have neither an owner nor limits.
+// without which share groups would deliver finished jobs again. Version 6 adds Manifest.Tenants, without
+// which their topics would have neither an owner nor limits.
 //
 // A backup is named <owner>-<sequence>. The owner is the cluster's ordinal among the successive owners of
 // the bucket, and the sequence is one more than the highest existing sequence. The order of backups
