@@ -150,6 +150,10 @@ imports: ## import topics from a real Apache Kafka; needs Java and Maven
 mirrors: ## follow a real Apache Kafka and take over from it, while three clients keep running
 	@bash tests/interop/mirrors/run.sh
 
+.PHONY: azure
+azure: ## run the tests of buckets, tiered storage and restores on Azurite
+	@bash tests/interop/azure/run.sh
+
 restarts: ## restart the nodes of a cluster 30 times, while five kinds of clients start and run
 	@bash tests/interop/restarts/run.sh
 

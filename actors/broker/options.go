@@ -62,7 +62,7 @@ type Options struct {
 	Clock kit.Clock
 	// Network opens the node's listeners and its connections to peers. The default is TCP.
 	Network Network
-	// DialBucket opens the connections to the S3 service of remote.url, below TLS. The default is TCP.
+	// DialBucket opens the connections to the service of remote.url, below TLS. The default is TCP.
 	DialBucket func(ctx context.Context, network, address string) (net.Conn, error)
 	// Transport carries the traffic between nodes. The default is gRPC over Network. Simulations replace it.
 	// The schema registry then has no HTTP listener, because a simulation cannot have its goroutines.

@@ -56,7 +56,7 @@ func (r *remote) open(local *nodeStorage, fetcher kit.Address) error {
 		URL: settings.URL, Endpoint: settings.Endpoint, Region: settings.Region, AccessKey: settings.AccessKey,
 		SecretKey: settings.SecretKey, CA: settings.CA, Role: settings.Role, FS: r.options.FS,
 		Addressing: settings.Addressing, Encryption: settings.Encryption, KMSKeyID: settings.KMSKeyID,
-		Count: tier.Counter(r.options.registry), Dial: r.options.DialBucket,
+		Count: tier.Counter(r.options.registry), Dial: r.options.DialBucket, SASToken: settings.SASToken,
 	})
 	if err != nil {
 		return err

@@ -251,12 +251,13 @@ type Storage struct {
 // Remote is the table [remote]: the bucket for tiered storage (KIP-405) and backups. The minimum of
 // CacheBytes is enough for the chunks that a few consumers are reading, and for their read-ahead.
 type Remote struct {
-	URL            string        `toml:"url" scope:"cluster" help:"bucket for the old segments of topics with remote.storage.enable, and for backups: s3://bucket/prefix, or a directory that all nodes share; empty: no tiered storage and no backups"`
-	Endpoint       string        `toml:"endpoint" scope:"node" help:"URL of an S3-compatible service, such as https://s3.example.com:9000; empty: Amazon S3"`
+	URL            string        `toml:"url" scope:"cluster" help:"bucket for the old segments of topics with remote.storage.enable, and for backups: s3://bucket/prefix, gs://bucket/prefix, azblob://account/container/prefix, or a directory that all nodes share; empty: no tiered storage and no backups"`
+	Endpoint       string        `toml:"endpoint" scope:"node" help:"URL of an S3-compatible service, such as https://s3.example.com:9000, or of an Azure storage account; empty: Amazon, Google or Azure, by remote.url"`
 	Region         string        `toml:"region" scope:"node" help:"region of the bucket; empty: AWS_REGION, else Amazon is asked and other services get us-east-1"`
-	AccessKey      string        `toml:"access_key" scope:"node" help:"S3 access key id for the bucket; empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, else the shared credentials file"`
-	SecretKey      string        `toml:"secret_key" scope:"node" is:"secret" help:"S3 secret access key that belongs to remote.access_key"`
-	Role           bool          `toml:"role" scope:"node" default:"false" help:"use the IAM role of the machine or the pod if no S3 access key is found"`
+	AccessKey      string        `toml:"access_key" scope:"node" help:"access key id for S3 or Google; empty, for S3: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, else the shared credentials file"`
+	SecretKey      string        `toml:"secret_key" scope:"node" is:"secret" help:"secret key that belongs to remote.access_key, or the key of an Azure storage account"`
+	SASToken       string        `toml:"sas_token" scope:"node" is:"secret" help:"shared access signature for an Azure container, with the permissions to read, write, delete and list"`
+	Role           bool          `toml:"role" scope:"node" default:"false" help:"use the IAM role or the Azure managed identity of the machine or the pod if no other credentials are found"`
 	CA             string        `toml:"ca" scope:"node" is:"path" help:"PEM file with the CA of the certificate of remote.endpoint, trusted in addition to the system's CAs"`
 	Addressing     string        `toml:"addressing" scope:"node" default:"auto" help:"S3 addressing style: path (endpoint/bucket), virtual-host (bucket.endpoint), or auto, which is virtual-host at Amazon, Google and Alibaba and path elsewhere"`
 	Encryption     string        `toml:"encryption" scope:"cluster" default:"none" help:"server-side encryption that uploads ask for: sse-s3, sse-kms, or none, which leaves it to the default of the bucket"`

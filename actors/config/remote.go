@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/storage/bucket"
@@ -28,7 +29,7 @@ func (v validator) remote(r *Remote, dataDir string) {
 		v.service(r)
 		return
 	}
-	v.withoutService(r, "has no use with a folder; remote.url would begin with s3://")
+	v.withoutService(r, "has no use with a folder; remote.url would begin with s3://, gs:// or azblob://")
 	if inside(folder, dataDir) {
 		v.found.add("", "remote.url", "is inside data_dir and would be lost with it; name a folder that all "+
 			"nodes share, on another disk")
@@ -51,7 +52,7 @@ func keyword(text, usual string) string {
 	return cmp.Or(strings.ToLower(strings.TrimSpace(text)), usual)
 }
 
-// folder returns the path that a valid URL names, unless it is one of S3.
+// folder returns the path that a valid URL names, unless it is one of a service.
 func (r *Remote) folder() (string, bool) {
 	if !strings.Contains(r.URL, "://") {
 		return r.URL, true
@@ -72,8 +73,8 @@ func inside(path, folder string) bool {
 	return pathErr == nil && folderErr == nil && err == nil && filepath.IsLocal(relative)
 }
 
-// withoutService refuses the settings that only S3 has.
-func (v validator) withoutService(r *Remote, reason string) {
+// withoutService refuses the settings that only services have, except those that are used.
+func (v validator) withoutService(r *Remote, reason string, used ...string) {
 	for _, s := range []struct {
 		key   string
 		isSet bool
@@ -82,15 +83,47 @@ func (v validator) withoutService(r *Remote, reason string) {
 		{"remote.access_key", r.AccessKey != ""}, {"remote.secret_key", r.SecretKey != ""},
 		{"remote.role", r.Role}, {"remote.ca", r.CA != ""}, {"remote.kms_key_id", r.KMSKeyID != ""},
 		{"remote.addressing", r.Addressing != bucket.AddressingAuto},
-		{"remote.encryption", r.Encryption != bucket.EncryptionNone},
+		{"remote.encryption", r.Encryption != bucket.EncryptionNone}, {"remote.sas_token", r.SASToken != ""},
 	} {
-		if s.isSet {
+		if s.isSet && !slices.Contains(used, strings.TrimPrefix(s.key, "remote.")) {
 			v.found.add("", s.key, reason)
 		}
 	}
 }
 
 func (v validator) service(r *Remote) {
+	scheme, endpoint := bucket.SchemeOf(r.URL), strings.TrimSuffix(r.Endpoint, "/")
+	reason := "has no use with a remote.url that begins with " + scheme + "://"
+	switch scheme {
+	case bucket.SchemeAzure:
+		v.withoutService(r, reason, "endpoint", "ca", "secret_key", "sas_token", "role")
+		v.azureCredentials(r)
+		endpoint = bucket.WithoutAccount(endpoint, r.URL)
+	case bucket.SchemeGoogle:
+		v.withoutService(r, reason, "endpoint", "ca", "access_key", "secret_key")
+		if r.AccessKey == "" || r.SecretKey == "" {
+			v.found.add("", "remote.url", "needs an HMAC key of Google in remote.access_key and remote.secret_key")
+		}
+	default:
+		v.withoutService(r, reason, "endpoint", "ca", "access_key", "secret_key", "role", "region", "addressing",
+			"encryption", "kms_key_id")
+		v.s3(r)
+	}
+	if r.Endpoint != "" {
+		v.endpoint(r, endpoint)
+	}
+}
+
+func (v validator) azureCredentials(r *Remote) {
+	switch {
+	case r.SecretKey != "" && r.SASToken != "":
+		v.found.add("", "remote.sas_token", "has no use with remote.secret_key: set only one of them")
+	case r.Role && (r.SecretKey != "" || r.SASToken != ""):
+		v.found.add("", "remote.role", "has no use with remote.secret_key or remote.sas_token: set only one")
+	}
+}
+
+func (v validator) s3(r *Remote) {
 	v.oneOf("remote.addressing", r.Addressing,
 		[]string{bucket.AddressingAuto, bucket.AddressingPath, bucket.AddressingVirtualHost})
 	v.oneOf("remote.encryption", r.Encryption,
@@ -106,10 +139,10 @@ func (v validator) service(r *Remote) {
 	case r.AccessKey != "" && r.Role:
 		v.found.add("", "remote.role", "has no use with remote.access_key: leave one of them away")
 	}
-	if r.Endpoint == "" {
-		return
-	}
-	address, err := url.Parse(strings.TrimSuffix(r.Endpoint, "/"))
+}
+
+func (v validator) endpoint(r *Remote, endpoint string) {
+	address, err := url.Parse(endpoint)
 	switch {
 	case err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https":
 		v.found.add("", "remote.endpoint", "is no URL like https://s3.example.com:9000")

@@ -7,7 +7,7 @@ import (
 )
 
 func TestRemoteIsChecked(t *testing.T) {
-	const s3 = "s3://logs/prod"
+	const s3, gs, azure = "s3://logs/prod", "gs://logs/prod", "azblob://account/logs/prod"
 	for _, c := range []struct {
 		remote Remote
 		want   string // empty: it is accepted
@@ -36,6 +36,22 @@ func TestRemoteIsChecked(t *testing.T) {
 		{Remote{URL: "/mnt/bucket", Encryption: "sse-s3"}, "remote.encryption: has no use with a folder"},
 		{Remote{URL: s3, Addressing: "dns"}, "is not one of auto, path, virtual-host"},
 		{Remote{URL: s3, Addressing: "virtual-host", Endpoint: "http://127.0.0.1:9000"}, "remote.addressing: cannot"},
+		{Remote{URL: s3, SASToken: "hunter2"}, "remote.sas_token: has no use with a remote.url that begins with s3://"},
+		{Remote{URL: "/mnt/bucket", SASToken: "hunter2"}, "remote.sas_token: has no use with a folder"},
+		{Remote{URL: gs, AccessKey: "a", SecretKey: "hunter2"}, ""},
+		{Remote{URL: gs}, "remote.url: needs an HMAC key"},
+		{Remote{URL: gs, AccessKey: "a", SecretKey: "hunter2", Role: true}, "remote.role: has no use"},
+		{Remote{URL: gs, AccessKey: "a", SecretKey: "hunter2", Encryption: "sse-s3"}, "remote.encryption: has no use"},
+		{Remote{URL: azure, Role: true}, ""},
+		{Remote{URL: azure, SecretKey: "hunter2", Endpoint: "http://127.0.0.1:10000/account/"}, ""},
+		{Remote{URL: azure, Endpoint: "https://account.example.com/logs"}, "remote.endpoint: has more than"},
+		{Remote{URL: azure, Endpoint: "https://account.example.com?sig=hunter2"}, "remote.endpoint: has more than"},
+		{Remote{URL: azure + "?sig=hunter2"}, "remote.url: has a ?"},
+		{Remote{URL: azure, AccessKey: "a", SecretKey: "hunter2"}, "remote.access_key: has no use"},
+		{Remote{URL: azure, Region: "westeurope"}, "remote.region: has no use"},
+		{Remote{URL: azure, Addressing: "path"}, "remote.addressing: has no use"},
+		{Remote{URL: azure, SecretKey: "hunter2", SASToken: "hunter2"}, "remote.sas_token: has no use"},
+		{Remote{URL: azure, SASToken: "hunter2", Role: true}, "remote.role: has no use"},
 		{Remote{URL: s3, CacheBytes: 1 << 20}, "remote.cache_bytes: 1MiB is not between"},
 		{Remote{URL: s3, BackupRetention: Unlimited, VerifyInterval: Unlimited, VerifyBytes: Unlimited}, ""},
 		{Remote{URL: s3, BackupKeepLast: -1}, "remote.backup_keep_last: -1 is not between 1 and"},

@@ -12,7 +12,7 @@ const mask = "xxxxx"
 // The forms in which a URL begins.
 const (
 	// scheme includes the usual typing errors: https:/host, https:host and https//host.
-	scheme = `(?:[a-zA-Z][a-zA-Z0-9+.-]*)?://|(?i:\b(?:https?|s3)(?::/?|//))`
+	scheme = `(?:[a-zA-Z][a-zA-Z0-9+.-]*)?://|(?i:\b(?:https?|s3|gs|azblob)(?::/?|//))`
 	// Without a scheme, text is a URL if it begins like user:password@host/ or like host.example/path?name=.
 	bareUser  = `[\w.%+-]+:[^\s"@]*@[\w.-]+(?:/|:[0-9])`
 	bareQuery = `[\w@-]+[.:/][\w.:/@%~-]*[?#][\w.-]+=`

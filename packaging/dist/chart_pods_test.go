@@ -92,6 +92,22 @@ func TestPodsRestartWhenASecretChanges(t *testing.T) {
 	}
 }
 
+func TestPodsGetTheLabelAndTheAccountOfAzureWorkloadIdentity(t *testing.T) {
+	objects, refusal := render(t, `--set-string=serviceAccount.annotations.azure\.workload\.identity/client-id=id,`+
+		`podLabels.azure\.workload\.identity/use=true`)
+	if refusal != "" {
+		t.Fatal(refusal)
+	}
+	objects["StatefulSet orders"].expect(t, map[string]any{"spec.template.spec.serviceAccountName": "orders"})
+	for name, want := range map[string]string{
+		"StatefulSet orders": `"azure.workload.identity/use":"true"`, "ServiceAccount orders": `"azure.workload.identity/client-id":"id"`,
+	} {
+		if text, err := json.Marshal(objects[name]); err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %s: %s, %v", name, want, text, err)
+		}
+	}
+}
+
 func TestPodsGetTheirAccountSecretsAndPlacement(t *testing.T) {
 	const pod = "spec.template.spec."
 	nodes(t, "--set=zones.source=none,secrets.peer=p").expect(t, map[string]any{pod + "serviceAccountName": nil, container + "envFrom": nil})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/storage/bucket"
@@ -46,7 +45,7 @@ func (p *Prefix) ScrubOwnership(disk *scrubio.Disk) {
 	}
 }
 
-func (p *Prefix) isFolder() bool { return !strings.HasPrefix(p.bucket.String(), "s3://") }
+func (p *Prefix) isFolder() bool { return bucket.SchemeOf(p.bucket.String()) == "" }
 
 func (p *Prefix) recordText() string {
 	return fmt.Sprintf("chronik-claim 1\ncluster %s\nurl %s\n", p.cluster(), p.bucket)

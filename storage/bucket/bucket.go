@@ -35,7 +35,7 @@ type Bucket interface {
 	Remove(ctx context.Context, name string) error
 	// RequireMarker names an object by which a folder is recognised. From then on Put and Remove fail unless
 	// the folder holds that object with that content. Without the object, listings outside its directory fail
-	// too, and no object there is reported as missing. S3 has no mount point, and ignores the call.
+	// too, and no object there is reported as missing. A service has no mount point, and ignores the call.
 	RequireMarker(name string, content []byte)
 	// Within returns a view of the bucket whose marker is the existence of a folder, for use while the marker
 	// object is lost. "" is the top. RequireMarker with nil as the content does the same for the bucket itself.
@@ -71,7 +71,7 @@ var (
 	// ErrMissing is wrapped by ReadAt and Read when the bucket answers and has no such object.
 	ErrMissing = errors.New("there is no such object")
 	// ErrArchived is wrapped by ReadAt and Read when a lifecycle rule has moved the object to a storage class
-	// that serves no reads, such as Glacier. Listings still show the object.
+	// that serves no reads, such as Glacier or Azure's archive tier. Listings still show the object.
 	ErrArchived = errors.New("the object was moved to an archive class, from which it cannot be read")
 	// ErrShort is wrapped by ReadAt when the object ends before the range does.
 	ErrShort = errors.New("the object is shorter")
@@ -79,15 +79,16 @@ var (
 
 // Options holds the location and the credentials of a bucket. A folder needs only URL.
 type Options struct {
-	URL      string // s3://bucket/prefix, file:///path, or a path
-	Endpoint string // http(s)://host[:port]; empty: Amazon
+	URL      string // with one of the Scheme constants, file:///path, or a path
+	Endpoint string // http(s)://host[:port]; empty: Amazon, Google or Azure, by the URL
 	Region   string // empty: AWS_REGION, else Amazon is asked, and other services get us-east-1
 
-	// Without these the keys come from the AWS_* environment, else from the shared credentials file.
-	AccessKey, SecretKey string
+	// Without these the keys of S3 come from the AWS_* environment, else from the shared credentials file.
+	// Google needs both. Azure takes the account key as SecretKey, or SASToken, or the AZURE_* environment.
+	AccessKey, SecretKey, SASToken string
 
 	CA   string // PEM file with authorities that are trusted besides those of the system
-	Role bool   // fall back to the credentials of the machine's or the pod's IAM role
+	Role bool   // fall back to the credentials of the machine's or the pod's IAM role or managed identity
 	FS   vfs.FS // of a folder; nil: the real one
 
 	Addressing string // one of the Addressing constants; empty: AddressingAuto
@@ -143,14 +144,21 @@ func Open(options Options) (Bucket, error) {
 	if options.Count == nil {
 		options.Count = func(string, int64, error) {}
 	}
-	if at.bucket == "" {
-		return checked{newFolder(at.path, options), at.String()}, nil
+	var opened store
+	switch at.scheme {
+	case SchemeS3:
+		opened, err = newS3(at, options)
+	case SchemeGoogle:
+		opened, err = newGoogle(at, options)
+	case SchemeAzure:
+		opened, err = newAzure(at, options)
+	default:
+		opened = newFolder(at.path, options)
 	}
-	service, err := newS3(at, options)
 	if err != nil {
 		return nil, fmt.Errorf("bucket %s: %w", at, err)
 	}
-	return checked{service, at.String()}, nil
+	return checked{opened, at.String()}, nil
 }
 
 // store is a kind of bucket. It gets valid arguments, and its errors say only the cause.

@@ -46,7 +46,7 @@ func newS3(at location, options Options) (*s3, error) {
 	if region == "" && !strings.HasSuffix(endpoint.Hostname(), ".amazonaws.com") {
 		region = defaultRegion
 	}
-	watched := newTransport(trust, options)
+	watched := newTransport(trust, options, vetS3)
 	client, err := minio.NewCore(endpoint.Host, &minio.Options{
 		Creds: keys, Secure: endpoint.Scheme == "https", Region: region, Transport: watched,
 		BucketLookup: lookup,
@@ -55,10 +55,10 @@ func newS3(at location, options Options) (*s3, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the endpoint: %w", err)
 	}
+	secrets := []string{options.SecretKey, os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")}
 	return &s3{
-		client: *client, transport: watched, bucket: at.bucket, prefix: slashed(at.path),
-		keys: keys, encryption: encryption,
-		secrets: []string{options.SecretKey, os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")},
+		service: service{watched, slashed(at.path), secrets},
+		client:  *client, bucket: at.bucket, keys: keys, encryption: encryption,
 	}, nil
 }
 

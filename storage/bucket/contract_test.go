@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/azurite"
 )
 
 // eachKind runs a test with the options of an empty bucket of each kind.
@@ -24,6 +25,12 @@ func eachKind(t *testing.T, test func(*testing.T, Options)) {
 		m.objects["a prefix/"] = nil // as a console makes for a folder
 		test(t, m.options())
 	})
+	t.Run("google", func(t *testing.T) { test(t, newMock(t).asGoogle()) })
+	t.Run("azure", func(t *testing.T) { test(t, newMock(t).asAzure(false).options()) })
+	t.Run("hierarchical azure", func(t *testing.T) { test(t, newMock(t).asAzure(true).options()) })
+	if azurite.Wanted() {
+		t.Run("azurite", func(t *testing.T) { test(t, optionsOf(azurite.Start(t))) })
+	}
 	t.Run("memory", func(t *testing.T) { test(t, Options{URL: root, FS: mountedMem(t)}) })
 	t.Run("disk", func(t *testing.T) { test(t, Options{URL: "file://" + t.TempDir()}) })
 }
@@ -220,13 +227,18 @@ func TestRequestsAreCounted(t *testing.T) {
 func TestURLs(t *testing.T) {
 	for text, want := range map[string]string{
 		"s3://logs": "s3://logs", "s3://logs/a/b/": "s3://logs/a/b", "file:///mnt/a%20b/": "file:///mnt/a%20b",
-		"/mnt/x": "file:///mnt/x", "./x": "x",
+		"/mnt/x": "file:///mnt/x", "./x": "x", "GS://logs/a/": "gs://logs/a",
+		"azblob://account/logs/": "azblob://account/logs", "azblob://account/logs/a/b": "azblob://account/logs/a/b",
 	} {
-		equal(t, open(t, Options{URL: text}), CheckURL(text), want)
+		normal, err := NormalURL(text)
+		equal(t, normal, err, want)
+		equal(t, open(t, Options{URL: text, AccessKey: "a", SecretKey: "a2V5"}), CheckURL(text), want)
 	}
 	for _, text := range []string{
 		"", "s3://", "s3:/logs", "s3://x", "s3://logs:9000/a", "s3://key:" + mockSecret + "@logs", "s3://logs/a//b",
-		"s3://logs/../a", "s3://logs?region=x", "gs://logs", "https://logs", "file://mnt/x", "file://", "s3://%" + mockSecret,
+		"s3://logs/../a", "s3://logs?region=x", "ftp://logs", "https://logs", "file://mnt/x", "file://", "s3://%" + mockSecret,
+		"gs://", "azblob://account", "azblob://account/Logs", "azblob://account.example.com/logs", "azblob://account/logs//a",
+		"azblob://account/logs?" + mockSAS,
 	} {
 		says(t, CheckURL(text), " ")
 	}

@@ -37,6 +37,7 @@ type mock struct {
 	mu      sync.Mutex
 	objects map[string][]byte
 	before  func(w http.ResponseWriter, r *http.Request) (answered bool)
+	instead func(w http.ResponseWriter, r *http.Request, body []byte) // serves as another service than S3
 }
 
 func newMock(t *testing.T) *mock {
@@ -69,7 +70,12 @@ func inVirtualTime(t *testing.T, test func(*testing.T, *mock)) {
 func (m *mock) open(t *testing.T, options Options) Bucket {
 	options.Dial = m.dial
 	b := open(t, options)
-	b.(checked).store.(*s3).transport.next.Proxy = nil
+	switch store := b.(checked).store.(type) {
+	case *s3:
+		store.transport.next.Proxy = nil
+	case *azure:
+		store.transport.next.Proxy = nil
+	}
 	return b
 }
 
@@ -99,6 +105,10 @@ func (m *mock) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.instead != nil {
+		m.instead(w, r, body)
+		return
+	}
 	name, key, _ := strings.Cut(r.URL.Path[1:], "/")
 	content, found := m.objects[key]
 	sum := md5.Sum(body)

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -16,13 +14,11 @@ import (
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
 
-// s3 keeps objects in a bucket of S3.
+// s3 keeps objects in a bucket of S3, or of a service with its API.
 type s3 struct {
+	service
 	client     minio.Core
-	transport  *transport
 	bucket     string
-	prefix     string // empty, or ends with a slash
-	secrets    []string
 	keys       *credentials.Credentials
 	encryption encrypt.ServerSide // nil if uploads ask for none
 
@@ -32,7 +28,7 @@ type s3 struct {
 
 // try sends a request with retries, and returns the cause of its failure in words.
 func (s *s3) try(ctx context.Context, request func() error) error {
-	err := retry(ctx, transientS3, func() error {
+	err := retry(ctx, transientRequest, func() error {
 		err := request()
 		if responseOf(err).Code == "ExpiredToken" { // The provider may have newer keys.
 			s.keys.Expire()
@@ -45,8 +41,6 @@ func (s *s3) try(ctx context.Context, request func() error) error {
 	}
 	return withContextError(ctx, s.explain(err))
 }
-
-func (*s3) requireMarker(*marker) {}
 
 func (s *s3) withMarker(*marker) store { return s }
 
@@ -72,16 +66,7 @@ func (s *s3) getRange(ctx context.Context, name string, into []byte, offset int6
 	if info.Size == 0 {
 		return cmp.Or(s.confirmEmpty(ctx, name), errShort(end))
 	}
-	// A service may answer with the whole object, which will do if its beginning was asked for.
-	sent := header.Get("Content-Range")
-	if !strings.HasPrefix(sent, fmt.Sprintf("bytes %d-", offset)) && (sent != "" || offset > 0) {
-		return permanentError{fmt.Errorf("the service sent the range %q, not the one from %d on", sent, offset)}
-	}
-	if info.Size >= 0 && info.Size < int64(len(into)) {
-		return errShort(end)
-	}
-	_, err = io.ReadFull(content, into)
-	return err
+	return fillRange(into, offset, content, info.Size, header)
 }
 
 func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, err error) {
@@ -91,20 +76,8 @@ func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, e
 			return err
 		}
 		defer content.Close()
-		if info.Size > limit {
-			return permanentError{errLarge(info.Size, limit)}
-		}
-		if info.Size >= 0 {
-			data = make([]byte, info.Size)
-			_, err = io.ReadFull(content, data)
-		} else {
-			data, err = io.ReadAll(io.LimitReader(content, min(limit, maxObjectBytes)+1))
-		}
-		if err == nil && len(data) == 0 {
+		if data, err = readWhole(content, info.Size, limit); err == nil && len(data) == 0 {
 			return s.confirmEmpty(ctx, name)
-		}
-		if most := min(limit, maxObjectBytes); info.Size < 0 && int64(len(data)) > most {
-			return permanentError{fmt.Errorf("the object has more than the limit of %d bytes", most)}
 		}
 		return err
 	})
@@ -146,7 +119,7 @@ func (s *s3) entries(ctx context.Context, folder string, allDepths bool) (entrie
 			case info.Err != nil:
 				return info.Err
 			case !strings.HasPrefix(info.Key, options.Prefix):
-				return permanentError{fmt.Errorf("the service listed %q, which is not in that folder", info.Key)}
+				return errOutside(info.Key)
 			case len(entries) == maxListed:
 				return errTooMany
 			}
@@ -155,15 +128,6 @@ func (s *s3) entries(ctx context.Context, folder string, allDepths bool) (entrie
 		return ctx.Err() // with which the library ends a listing as if it were complete
 	})
 	return entries, err
-}
-
-func (s *s3) rest() { s.transport.next.CloseIdleConnections() }
-
-func slashed(folder string) string {
-	if folder == "" {
-		return ""
-	}
-	return folder + "/"
 }
 
 func (s *s3) remove(ctx context.Context, name string) error {

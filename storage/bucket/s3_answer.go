@@ -28,12 +28,12 @@ import (
 const maxRefusalBytes = 64 << 10
 
 func errForeign(status int) error {
-	return fmt.Errorf("the answer (HTTP %d) does not come from an S3 service: a proxy may have no route to the "+
-		"service, or the endpoint is wrong", status)
+	return fmt.Errorf("the answer (HTTP %d) does not come from the storage service: a proxy may have no "+
+		"route to it, or the endpoint is wrong", status)
 }
 
-// vet returns an error unless the head of an answer is the service's own. It leaves the body whole.
-func vet(req *http.Request, resp *http.Response) error {
+// vetS3 returns an error unless the head of an answer is the service's own. It leaves the body whole.
+func vetS3(req *http.Request, resp *http.Response) error {
 	status, isOwn := resp.StatusCode, true
 	switch operation := operationOf(req); {
 	case status == http.StatusPreconditionFailed, status == http.StatusRequestedRangeNotSatisfiable:

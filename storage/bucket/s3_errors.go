@@ -53,7 +53,7 @@ var causes = map[string]string{
 
 var errCut = errors.New("the connection was cut")
 
-// responseOf returns the S3 error response in err. Its status is 0 if err is another kind of error.
+// responseOf returns the refusal of a service in err. Its status is 0 if err is another kind of error.
 func responseOf(err error) minio.ErrorResponse {
 	response, _ := errors.AsType[minio.ErrorResponse](err)
 	return response
@@ -71,8 +71,8 @@ func outOfRange(err error) bool {
 	return responseOf(err).StatusCode == http.StatusRequestedRangeNotSatisfiable
 }
 
-// transientS3 reports whether a request that failed with err may succeed if it is sent again.
-func transientS3(err error) bool {
+// transientRequest reports whether a request that failed with err may succeed if it is sent again.
+func transientRequest(err error) bool {
 	response := responseOf(err)
 	if response.StatusCode == 0 {
 		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
@@ -99,7 +99,7 @@ func transientStatus(status int) bool {
 // explain returns the cause of a failed request in words.
 func (s *s3) explain(err error) error {
 	response := responseOf(err)
-	words, known := causes[response.Code]
+	words := causes[response.Code]
 	switch {
 	case response.StatusCode == 0:
 		return explainNetwork(err)
@@ -109,12 +109,19 @@ func (s *s3) explain(err error) error {
 		return ErrMissing
 	case response.Code == "InvalidObjectState":
 		return fmt.Errorf("%w (HTTP %d, %s)", ErrArchived, response.StatusCode, response.Code)
-	case response.StatusCode == http.StatusForbidden && s.transport.clocksApart():
-		words = causes["RequestTimeTooSkewed"] // which not every service says
 	case response.Code == "AccessDenied" && s.encryption != nil: // The permission may be one for the KMS key.
 		words += ": " + s.quote(response.Message)
-	case known:
-	case notImplemented(err):
+	}
+	return s.refused(response, words)
+}
+
+// refused returns the error for a refusal. The words are empty if its code is not known.
+func (s *service) refused(response minio.ErrorResponse, words string) error {
+	switch {
+	case response.StatusCode == http.StatusForbidden && s.transport.clocksApart():
+		words = causes["RequestTimeTooSkewed"] // which not every service says
+	case words != "":
+	case notImplemented(response):
 		words = "the service lacks a feature: " + s.quote(response.Message)
 	case response.StatusCode == http.StatusTooManyRequests:
 		words = wordsThrottled
@@ -127,7 +134,7 @@ func (s *s3) explain(err error) error {
 }
 
 // quote returns a text of the service on one line, short, and without secrets that it may repeat.
-func (s *s3) quote(text string) string {
+func (s *service) quote(text string) string {
 	var known redact.Secrets
 	known.Add(s.secrets...)
 	text = redact.Text(known.Remove(text))

@@ -40,14 +40,16 @@ var errTimedOut = errors.New("timed out")
 type transport struct {
 	next  *http.Transport
 	count func(operation string, bytes int64, err error)
-	skew  atomic.Int64 // between our clock and that in the last answer, as a time.Duration
+	vet   func(*http.Request, *http.Response) error // refuses an answer that is not the service's own
+	sign  func(*http.Request) *http.Request         // if set, returns the request to send in the place of the library's
+	skew  atomic.Int64                              // between our clock and that in the last answer, as a time.Duration
 }
 
-func newTransport(trust *tls.Config, options Options) *transport {
+func newTransport(trust *tls.Config, options Options, vet func(*http.Request, *http.Response) error) *transport {
 	if options.Dial == nil {
 		options.Dial = (&net.Dialer{Timeout: dialTime}).DialContext
 	}
-	return &transport{count: options.Count, next: &http.Transport{
+	return &transport{count: options.Count, vet: vet, next: &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         options.Dial,
 		TLSClientConfig:     trust,
@@ -67,7 +69,7 @@ func (t *transport) RoundTrip(req *http.Request) (resp *http.Response, err error
 	if operationOf(req) != operationList {
 		return t.send(req)
 	}
-	err = retry(req.Context(), transientS3, func() error {
+	err = retry(req.Context(), transientRequest, func() error {
 		resp, err = t.fetchPage(req)
 		if last, wanted := req.Context().Value(pageErrorKey{}).(*error); wanted && req.Context().Err() == nil {
 			*last = err
@@ -119,7 +121,9 @@ func (t *transport) send(req *http.Request) (*http.Response, error) {
 	e.watchdog = time.AfterFunc(stallTime, func() {
 		cancel(fmt.Errorf("%w: the service is silent for %s, or far too slow", errTimedOut, stallTime))
 	})
-	req = req.WithContext(ctx)
+	if req = req.WithContext(ctx); t.sign != nil {
+		req = t.sign(req)
+	}
 	if req.Body != nil && req.Body != http.NoBody {
 		req.Body = &sentBody{req.Body, e, req.ContentLength}
 	}
@@ -133,12 +137,12 @@ func (t *transport) send(req *http.Request) (*http.Response, error) {
 		t.skew.Store(int64(time.Since(date)))
 	}
 	e.progress(0)
-	if err := vet(req, resp); err != nil {
+	if err := t.vet(req, resp); err != nil {
 		_ = resp.Body.Close() // Nothing in it is of use.
 		e.end(err)
 		return nil, err
 	}
-	resp.Body = &receivedBody{ReadCloser: resp.Body, roundTrip: e, err: refusalOf(resp.StatusCode)}
+	resp.Body = &receivedBody{ReadCloser: resp.Body, roundTrip: e, err: refusalOf(resp)}
 	return resp, nil
 }
 
@@ -148,19 +152,20 @@ func operationOf(req *http.Request) string {
 		return operationPut
 	case req.Method == http.MethodDelete:
 		return operationDelete
-	case req.URL.Query().Has("list-type"):
+	case req.URL.Query().Has("list-type"), req.URL.Query().Get("comp") == "list":
 		return operationList
 	}
 	return operationGet
 }
 
-func refusalOf(status int) error {
+func refusalOf(resp *http.Response) error {
+	status := resp.StatusCode
 	switch {
 	case status < http.StatusMultipleChoices:
 		return nil
 	case status == http.StatusNotFound:
 		return ErrMissing
-	case status == http.StatusPreconditionFailed:
+	case status == http.StatusPreconditionFailed, resp.Header.Get(azureCodeHeader) == azureExists:
 		return ErrExists
 	}
 	return fmt.Errorf("HTTP %d", status)

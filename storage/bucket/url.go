@@ -8,16 +8,52 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"github.com/chronik-go/chronik/internal/lazy"
+)
+
+// The kinds of bucket at a service, which are the schemes of their URLs.
+const (
+	SchemeS3     = "s3"     // s3://bucket/prefix
+	SchemeGoogle = "gs"     // gs://bucket/prefix
+	SchemeAzure  = "azblob" // azblob://account/container/prefix
 )
 
 // location is a parsed URL.
 type location struct {
-	bucket string // empty for a folder
-	path   string // the prefix without slashes around it, or the folder
+	scheme  string // empty for a folder
+	account string // the storage account at Azure
+	bucket  string // or the container at Azure
+	path    string // the prefix without slashes around it, or the folder
 }
 
-// CheckURL tells why text is not the URL of a bucket: s3://bucket/prefix, file:///path, or a path. The reason
-// is a sentence without its subject and does not quote the text, which may have a password.
+// SchemeOf returns the Scheme constant of a valid URL, or "" if it names a folder.
+func SchemeOf(text string) string {
+	at, _ := parseURL(text) // The location is empty after an error.
+	return at.scheme
+}
+
+// NormalURL returns the URL as the String method of its bucket does.
+func NormalURL(text string) (string, error) {
+	at, err := parseURL(text)
+	if err != nil {
+		return "", fmt.Errorf("the URL of the bucket %w", err)
+	}
+	return at.String(), nil
+}
+
+// WithoutAccount returns an endpoint of Azure without the account of the bucket's URL as its path. Emulators
+// have the account there, and Azure has it in the host.
+func WithoutAccount(endpoint, bucketURL string) string {
+	at, _ := parseURL(bucketURL) // The location is empty after an error.
+	if host, found := strings.CutSuffix(endpoint, "/"+at.account); found && !strings.HasSuffix(host, "/") {
+		return host
+	}
+	return endpoint
+}
+
+// CheckURL tells why text is neither the URL of a bucket at a service, nor file:///path, nor a path. The
+// reason is a sentence without its subject and does not quote the text, which may have a password.
 func CheckURL(text string) error {
 	_, err := parseURL(text)
 	return err
@@ -40,11 +76,11 @@ func parseURL(text string) (location, error) {
 	case address.User != nil:
 		return location{}, errors.New("has a user or a password; keys have settings of their own")
 	case strings.ContainsAny(text, "?#"):
-		return location{}, errors.New("has a ? or a #; the endpoint and the region have settings of their own")
-	case address.Scheme == "s3":
-		return parseS3(address)
+		return location{}, errors.New("has a ? or a #; endpoints, regions and tokens have settings of their own")
+	case address.Scheme == SchemeS3 || address.Scheme == SchemeGoogle || address.Scheme == SchemeAzure:
+		return parseService(address)
 	case address.Scheme == "http" || address.Scheme == "https":
-		return location{}, errors.New("is that of a service, which is the endpoint; write s3://bucket/prefix")
+		return location{}, errors.New("is that of a service, which is the endpoint; write " + serviceForms)
 	case address.Scheme != "file":
 		return location{}, errForm
 	case address.Host != "" || address.Path == "":
@@ -53,26 +89,39 @@ func parseURL(text string) (location, error) {
 	return location{path: path.Clean(address.Path)}, nil
 }
 
-var errForm = errors.New("is not s3://bucket/prefix, file:///path or a path")
+const serviceForms = "s3://bucket/prefix, gs://bucket/prefix or azblob://account/container/prefix"
 
-func parseS3(address *url.URL) (location, error) {
+var (
+	errForm = errors.New("is not " + serviceForms + ", nor file:///path or a path")
+	// azureNames matches the name of a storage account, a slash and the name of a container.
+	azureNames = lazy.Regexp(`^[a-z0-9]{3,24}/[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
+)
+
+func parseService(address *url.URL) (location, error) {
 	if address.Port() != "" {
-		return location{}, errors.New("has a port; s3:// is followed by the bucket, and a server is the endpoint")
+		return location{}, errors.New("has a port; the URL names the bucket, and a server is the endpoint")
 	}
-	if err := s3utils.CheckValidBucketName(address.Host); err != nil {
+	at := location{scheme: address.Scheme, bucket: address.Host, path: strings.Trim(address.Path, "/")}
+	if at.scheme == SchemeAzure {
+		at.account = address.Host
+		at.bucket, at.path, _ = strings.Cut(at.path, "/")
+		if !azureNames().MatchString(at.account + "/" + at.bucket) {
+			return location{}, errors.New("is not azblob://account/container/prefix with the names of a storage " +
+				"account and a container, which are in lower case and have no dots")
+		}
+	} else if err := s3utils.CheckValidBucketName(at.bucket); err != nil {
 		return location{}, fmt.Errorf("names no bucket: %s", strings.ToLower(err.Error()))
 	}
-	prefix := strings.Trim(address.Path, "/")
-	if prefix != "" && !validName(prefix) {
+	if at.path != "" && !validName(at.path) {
 		return location{}, errors.New("has a prefix with a part that is empty or only dots")
 	}
-	return location{bucket: address.Host, path: prefix}, nil
+	return at, nil
 }
 
 func (l location) String() string {
 	switch {
-	case l.bucket != "":
-		return "s3://" + path.Join(l.bucket, l.path)
+	case l.scheme != "":
+		return l.scheme + "://" + path.Join(l.account, l.bucket, l.path)
 	case path.IsAbs(l.path):
 		return (&url.URL{Scheme: "file", Path: l.path}).String()
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/storage/bucket"
 )
 
 // Feature is a part of a configuration that another node cannot inherit.
@@ -63,7 +64,7 @@ func settingFeatures(c *config.Config) (features []Feature) {
 		switch {
 		case value == defaults.Get(key):
 			continue
-		case key == keyBucket && strings.HasPrefix(strings.ToLower(value), "s3://"):
+		case key == keyBucket && bucket.SchemeOf(value) != "":
 			value = strings.TrimRight(redact.URL(value), "/")
 		case key == keyBucket:
 			value = someDirectory

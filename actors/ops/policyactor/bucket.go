@@ -82,8 +82,8 @@ func (a *Actor) onBucketChecked(c *kit.Context, m bucketChecked) {
 	b.began, b.due, b.err = time.Time{}, c.Now().Add(b.pause), nil
 	if m.err != nil {
 		b.failed = c.Now()
-		b.err = fmt.Errorf("this node cannot use the bucket of the cluster; check remote.url, remote.endpoint, "+
-			"remote.access_key and remote.secret_key: %w", m.err)
+		b.err = fmt.Errorf("this node cannot use the bucket of the cluster; check remote.url, remote.endpoint "+
+			"and the credentials, such as remote.secret_key: %w", m.err)
 	}
 	own := a.options.View.State().Own
 	if own.Bucket == policy.BucketOwned { // Other nodes rely on that, to tell the bucket from an empty one.

@@ -64,6 +64,7 @@ func listBucket(
 	opened, err := bucket.Open(bucket.Options{
 		URL: remote.URL, Endpoint: remote.Endpoint, Region: remote.Region, AccessKey: remote.AccessKey,
 		SecretKey: remote.SecretKey, CA: remote.CA, Role: remote.Role, FS: fs, Addressing: remote.Addressing,
+		SASToken: remote.SASToken,
 	})
 	if err != nil {
 		return nil, err

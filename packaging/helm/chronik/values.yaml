@@ -107,6 +107,7 @@ serviceAccount:
   # Empty: the name of the other objects if the account is created, and otherwise the default account of the namespace.
   name: ""
   # Such as eks.amazonaws.com/role-arn. A node uses the role for its bucket if settings has remote.role = true.
+  # azure.workload.identity/client-id needs azure.workload.identity/use: "true" in podLabels instead.
   annotations: {}
 
 # More environment variables, as in a container. A value may contain $(CHRONIK_NODE_ID).

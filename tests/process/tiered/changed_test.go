@@ -66,8 +66,8 @@ func (s *site) segments(name string) (segments []stored) {
 // replace overwrites the objects of a segment behind the back of the cluster.
 func (s *site) replace(name string, log, index []byte) {
 	s.t.Helper()
-	must(s.t, weed.overwrite(bounded(s.t), s.prefix+"/"+name+archive.SuffixLog, log))
-	must(s.t, weed.overwrite(bounded(s.t), s.prefix+"/"+name+archive.SuffixIndex, index))
+	s.overwrite(name+archive.SuffixLog, log)
+	s.overwrite(name+archive.SuffixIndex, index)
 }
 
 // forget starts the only node again, without what it has read from the bucket.

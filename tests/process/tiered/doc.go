@@ -4,7 +4,7 @@
 // throttles and refuses, and that holds a chosen request while its sender is killed. install.sh installs
 // SeaweedFS into the user's cache directory, once. Where it cannot, these tests say so and skip, and with
 // CI=true they fail. Power loss and the time bounds are tested in this process, in virtual time, on
-// simulated disks with a folder for a bucket.
+// simulated disks with a folder for a bucket. "make azure" runs the tests of real processes on Azurite.
 //
 //	file             shows
 //	service_test     the S3 server behaves as storage/bucket assumes

@@ -67,12 +67,12 @@ func TestWrongKeyIsNamedAndCostsNoRecord(t *testing.T) {
 	s := newSite(t, troubled(1))
 	n := s.Node(1)
 	right := n.Env
-	n.Env = append(n.Env, "CHRONIK_REMOTE_SECRET_KEY=another")
+	n.Env = append(n.Env, "CHRONIK_REMOTE_SECRET_KEY=another0")
 	n.Start()
 	s.create(orders, 1, tiered())
 	l := s.produce(orders, 1, 0)
 	s.awaitOffset(orders, 1, topics.Latest, 60)
-	s.awaitLog("wrong key")
+	s.awaitLog("wrong key|credentials are wrong")
 	s.stop(l)
 	if local, uploaded := s.offset(orders, earliestLocal), s.offset(orders, latestTiered); local != 0 || uploaded != -1 {
 		t.Errorf("records are local from %d on and uploaded up to %d", local, uploaded)

@@ -101,15 +101,18 @@ func (p *proxy) count(matches func(request) bool) (count int) {
 
 func (p *proxy) treatmentOf(node int32, r *http.Request) treatment {
 	seen := request{node: node, operation: strings.ToLower(r.Method), path: r.URL.Path}
-	first, last, ranged := strings.Cut(strings.TrimPrefix(r.Header.Get("Range"), "bytes="), "-")
+	first, last, ranged := strings.Cut(strings.TrimPrefix(r.Header.Get("Range")+r.Header.Get("X-Ms-Range"), "bytes="), "-")
 	seen.oneByte = ranged && first == last
-	if query := r.URL.Query(); query.Has("list-type") {
+	if query := r.URL.Query(); query.Has("list-type") || query.Get("comp") == "list" {
 		seen.operation, seen.path = "list", query.Get("prefix")
 	}
 	p.mu.Lock()
 	p.requests[seen]++
 	p.mu.Unlock()
 	seen.signed, _ = time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date")) // else it is long ago
+	if signed, err := http.ParseTime(r.Header.Get("X-Ms-Date")); err == nil {
+		seen.signed = signed
+	}
 	if rule := p.rule.Load(); rule != nil && *rule != nil {
 		return (*rule)(seen)
 	}
@@ -138,6 +141,7 @@ func (p *proxy) serve(node int32, w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Date", how.date.UTC().Format(http.TimeFormat))
 		}
 		_, _ = io.Copy(io.Discard, r.Body) // or the node would see a cut connection, not the refusal
+		w.Header().Set("X-Ms-Error-Code", how.code)
 		w.WriteHeader(how.status)
 		fmt.Fprintf(w, "<Error><Code>%s</Code><Message>the proxy says so</Message></Error>", how.code)
 		return

@@ -42,10 +42,11 @@ const earliestLocal, latestTiered = -4, -5
 // site is a cluster with a prefix in the bucket, and the proxy between them.
 type site struct {
 	*lab.Cluster
-	t      testing.TB
-	prefix string
-	proxy  *proxy
-	bucket bucket.Bucket // not through the proxy
+	t       testing.TB
+	service service
+	prefix  string
+	proxy   *proxy
+	bucket  bucket.Bucket // not through the proxy
 
 	pressures map[*load.Load]*backpressure
 }
@@ -58,21 +59,21 @@ func newSite(t testing.TB, options lab.Options) *site {
 
 func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 	t.Helper()
-	weed.need(t)
-	s := &site{t: t, prefix: prefix, proxy: newProxy(t, weed.address), pressures: map[*load.Load]*backpressure{}}
+	server := needService(t)
+	s := &site{t: t, service: server, prefix: prefix, proxy: newProxy(t, server.address), pressures: map[*load.Load]*backpressure{}}
 	var err error
 	s.bucket, err = bucket.Open(bucket.Options{
-		URL: s.url(), Endpoint: "http://" + weed.address, AccessKey: accessKey, SecretKey: weed.secret,
+		URL: s.url(), Endpoint: "http://" + server.address + server.path, AccessKey: server.accessKey, SecretKey: server.secret,
 	})
 	must(t, err)
 	var endpoints []string // made first, so that they end after the nodes
 	for id := range int32(options.Nodes) {
-		endpoints = append(endpoints, s.proxy.endpoint(t, id+1))
+		endpoints = append(endpoints, s.proxy.endpoint(t, id+1)+server.path)
 	}
 	options.Binary = binary
 	deadline := node.Deadline.String()
 	options.Env = append([]string{
-		"CHRONIK_REMOTE_URL=" + s.url(), "CHRONIK_REMOTE_ACCESS_KEY=" + accessKey, "CHRONIK_REMOTE_SECRET_KEY=" + weed.secret,
+		"CHRONIK_REMOTE_URL=" + s.url(), "CHRONIK_REMOTE_ACCESS_KEY=" + server.accessKey, "CHRONIK_REMOTE_SECRET_KEY=" + server.secret,
 		"CHRONIK_REMOTE_GRACE=" + grace.String(), "CHRONIK_REMOTE_CACHE_BYTES=32MiB",
 		"CHRONIK_LOG_RETENTION_CHECK_INTERVAL=500ms",
 		"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_TOPICS_AUTO_CREATE=false",
@@ -105,10 +106,10 @@ func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 
 // troubled are the options of a cluster that may complain about its bucket, if it names it.
 func troubled(nodes int, env ...string) lab.Options {
-	return lab.Options{Nodes: nodes, Env: env, Lines: []string{regexp.QuoteMeta("s3://" + bucketName + "/")}}
+	return lab.Options{Nodes: nodes, Env: env, Lines: []string{regexp.QuoteMeta(bucketURL())}}
 }
 
-func (s *site) url() string { return "s3://" + bucketName + "/" + s.prefix }
+func (s *site) url() string { return bucketURL() + s.prefix }
 
 func (s *site) admin() *kgo.Client { return s.Client(s.Running()[0]) }
 
@@ -212,7 +213,7 @@ func (s *site) awaitLog(words string) {
 	s.Until(node.Deadline, "a line of the log", func(context.Context) error {
 		for _, n := range s.Nodes {
 			for _, entry := range n.Entries() {
-				if strings.Contains(entry.Line, weed.secret) {
+				if strings.Contains(entry.Line, s.service.secret) {
 					s.t.Fatalf("the secret key is in the log: %s", entry.Line)
 				}
 				warns := entry.Level == "warn" || entry.Level == "error"

@@ -25,7 +25,7 @@ var errInjected = fmt.Errorf("injected fault: %w", syscall.EIO)
 
 func isInjected(err error) bool {
 	return err != nil && (strings.Contains(err.Error(), errInjected.Error()) ||
-		strings.Contains(err.Error(), "does not come from an S3 service"))
+		strings.Contains(err.Error(), "does not come from the storage service"))
 }
 
 // fault says which operations of a bucket fail. The zero value lets all succeed.

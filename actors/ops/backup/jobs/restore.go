@@ -156,13 +156,13 @@ func (r *restore) adoptsSegments() bool { return r.whole && !r.copies }
 // checkURL refuses another bucket than that of this node: records stay where they are, so all nodes must have
 // it in their configuration.
 func (n *Node) checkURL(from string) error {
-	wanted, err := bucket.Open(bucket.Options{URL: from}) // only normalizes the URL
+	wanted, err := bucket.NormalURL(from)
 	if err != nil {
 		return err
 	}
-	if wanted.String() != n.Store.String() {
+	if wanted != n.Store.String() {
 		return fmt.Errorf("this node has remote.url = %q; to restore from another bucket, set remote.url = %q "+
-			"on all nodes and restart them", n.Store.String(), wanted.String())
+			"on all nodes and restart them", n.Store.String(), wanted)
 	}
 	return nil
 }
