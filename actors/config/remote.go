@@ -91,6 +91,8 @@ func (v validator) withoutService(r *Remote, reason string, used ...string) {
 	}
 }
 
+// service checks the settings of a bucket at a service. A URL alone is valid, since the cluster's policy and
+// the command init check it without credentials; bucket.Open tells that those are missing.
 func (v validator) service(r *Remote) {
 	scheme, endpoint := bucket.SchemeOf(r.URL), strings.TrimSuffix(r.Endpoint, "/")
 	reason := "has no use with a remote.url that begins with " + scheme + "://"
@@ -101,9 +103,6 @@ func (v validator) service(r *Remote) {
 		endpoint = bucket.WithoutAccount(endpoint, r.URL)
 	case bucket.SchemeGoogle:
 		v.withoutService(r, reason, "endpoint", "ca", "access_key", "secret_key")
-		if r.AccessKey == "" || r.SecretKey == "" {
-			v.found.add("", "remote.url", "needs an HMAC key of Google in remote.access_key and remote.secret_key")
-		}
 	default:
 		v.withoutService(r, reason, "endpoint", "ca", "access_key", "secret_key", "role", "region", "addressing",
 			"encryption", "kms_key_id")

@@ -25,7 +25,7 @@ const (
 
 func newGoogle(at location, options Options) (*s3, error) {
 	if options.AccessKey == "" || options.SecretKey == "" { // The keys in the environment are those of Amazon.
-		return nil, errors.New("the access key and the secret key of an HMAC key are needed")
+		return nil, errors.New("an HMAC key of Google is needed in remote.access_key and remote.secret_key")
 	}
 	options.Endpoint = cmp.Or(options.Endpoint, google)
 	options.Region, options.Addressing = googleRegion, AddressingPath
