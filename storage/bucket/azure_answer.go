@@ -27,6 +27,8 @@ func vetAzure(req *http.Request, resp *http.Response) error {
 		isOwn = status == http.StatusCreated && resp.Header.Get("ETag") != ""
 	case operation == operationDelete:
 		isOwn = status == http.StatusAccepted && resp.Header.Get("X-Ms-Request-Id") != ""
+	case status != http.StatusOK && status != http.StatusPartialContent:
+		isOwn = false
 	case operation == operationGet:
 		isOwn = resp.Header.Get("X-Ms-Blob-Type") != ""
 	}
