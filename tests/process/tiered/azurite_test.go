@@ -4,6 +4,7 @@ import (
 	"sync"
 	"testing"
 
+	_ "github.com/chronik-go/chronik/cmd/extensions/azure" // The tests look into the bucket too.
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/tests/harness/azurite"
 )
