@@ -66,7 +66,7 @@ func measured(t testing.TB) (s *site, throughProxy []string) {
 	}})
 	n := s.Node(1)
 	throughProxy = n.Env
-	n.Env = []string{"CHRONIK_REMOTE_ENDPOINT=http://" + weed.address}
+	n.Env = []string{"CHRONIK_REMOTE_ENDPOINT=http://" + s.service.address + s.service.path}
 	n.Start()
 	return s, throughProxy
 }
