@@ -72,9 +72,9 @@ func (a *azure) folders(ctx context.Context, folder string) (names []string, err
 	return names, err
 }
 
-// walk passes the entries below a folder to visit until that returns false. Each page has retries of its own.
+// walk passes the entries below a folder to yield until that returns false. Each page has retries of its own.
 func (a *azure) walk(
-	ctx context.Context, folder string, query url.Values, visit func(name string, entry azureEntry) bool,
+	ctx context.Context, folder string, query url.Values, yield func(name string, entry azureEntry) bool,
 ) error {
 	prefix := a.prefix + slashed(folder)
 	maps.Copy(query, a.sas)
@@ -95,7 +95,7 @@ func (a *azure) walk(
 			if !strings.HasPrefix(key, prefix) {
 				return errOutside(key)
 			}
-			if !visit(key[len(a.prefix):], entry) {
+			if !yield(key[len(a.prefix):], entry) {
 				return nil
 			}
 		}

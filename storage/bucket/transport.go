@@ -40,12 +40,17 @@ var errTimedOut = errors.New("timed out")
 type transport struct {
 	next  *http.Transport
 	count func(operation string, bytes int64, err error)
-	vet   func(*http.Request, *http.Response) error // refuses an answer that is not the service's own
-	sign  func(*http.Request) *http.Request         // if set, returns the request to send in the place of the library's
-	skew  atomic.Int64                              // between our clock and that in the last answer, as a time.Duration
+	skew  atomic.Int64 // between our clock and that in the last answer, as a time.Duration
+
+	vet vetter
+	// sign, if set, returns the request to send in the place of the library's.
+	sign func(*http.Request) *http.Request
 }
 
-func newTransport(trust *tls.Config, options Options, vet func(*http.Request, *http.Response) error) *transport {
+// vetter returns an error unless the head of an answer is the service's own.
+type vetter func(*http.Request, *http.Response) error
+
+func newTransport(trust *tls.Config, options Options, vet vetter) *transport {
 	if options.Dial == nil {
 		options.Dial = (&net.Dialer{Timeout: dialTime}).DialContext
 	}

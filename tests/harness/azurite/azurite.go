@@ -50,8 +50,9 @@ func Start(t testing.TB) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = command.Wait() })                                      // It says that the end of the test has killed the server.
-	defer time.AfterFunc(startTime, func() { _ = command.Process.Kill() }).Stop() // That ends the output.
+	// The end of the test kills the server, as does a start that hangs, so the errors say nothing new.
+	t.Cleanup(func() { _ = command.Wait() })
+	defer time.AfterFunc(startTime, func() { _ = command.Process.Kill() }).Stop()
 	for lines := bufio.NewScanner(output); s.Address == "" && lines.Scan(); {
 		_, s.Address, _ = strings.Cut(lines.Text(), "listens on http://")
 	}
