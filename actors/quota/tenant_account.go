@@ -8,8 +8,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 )
 
-// maxNewcomerDebt is the throttle time of a tenant above which a connection has to wait before its first produce
-// is accepted. Otherwise a client could escape the limit by connecting again for each request.
+// maxNewcomerDebt is the throttle time of a tenant above which a connection has to wait before its first
+// produce is accepted. Otherwise a client could escape the limit by connecting again for each request.
 const maxNewcomerDebt = 5 * time.Second
 
 // TenantAccount charges the traffic of one connection to the tenants that own its topics. Callers charge only

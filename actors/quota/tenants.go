@@ -10,9 +10,10 @@ import (
 )
 
 // A tenant's throughput has a limit for the whole cluster, and no node knows what the others serve right now.
-// So each node has two meters for it. One runs at the node's share of the limit, which follows from the traffic
-// of the last second, and keeps clients at an even pace. The other runs at the whole limit and is also charged
-// with the traffic of the other nodes, so that the limit holds for clients that move between nodes.
+// So each node has two meters for it. One runs at the node's share of the limit, which follows from the
+// traffic of the last second, and keeps clients at an even pace. The other runs at the whole limit and is
+// also charged with the traffic of the other nodes, so that the limit holds for clients that move between
+// nodes.
 const (
 	shareBurst = time.Second
 	totalBurst = 4 * time.Second // more than the time until the other nodes' traffic is known
@@ -35,8 +36,8 @@ type Report struct {
 	Counts map[string]Counts `json:"counts"`
 }
 
-// Tenants measures the storage and the throughput of all tenants. It is safe for concurrent use. A nil Tenants
-// imposes no limits.
+// Tenants measures the storage and the throughput of all tenants. It is safe for concurrent use. A nil
+// Tenants imposes no limits.
 type Tenants struct {
 	manager *Manager
 	read    func() tenants.Set
@@ -91,7 +92,8 @@ func (l *Tenants) IsFull(t *tenants.Tenant) bool {
 	return u.stored.Load()+u.written.Load() >= t.Storage
 }
 
-// Stored counts bytes that are being written to a topic, with all replicas, until the next Update measures them.
+// Stored counts bytes that are being written to a topic, with all replicas, until the next Update measures
+// them.
 func (l *Tenants) Stored(topic string, bytes int) {
 	if l == nil {
 		return

@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// MayInTenant reports whether client c is a member or an admin of a tenant, and as such may perform operation.
-// A DENY that covers all topics of the tenant outweighs that.
+// MayInTenant reports whether client c is a member or an admin of a tenant, and as such may perform
+// operation. A DENY that covers all topics of the tenant outweighs that.
 func (e *Env) MayInTenant(c Client, operation acl.Operation, t *tenants.Tenant) bool {
 	return e.Image().ACLs().TenantAllows(t, questionOf(c, operation)) && e.May(c, operation, acl.Topic(t.Prefix))
 }

@@ -1,5 +1,5 @@
-// Package lazy puts off work that would otherwise be done when the program starts, and that most commands never
-// need.
+// Package lazy puts off work that would otherwise be done when the program starts, and that most commands
+// never need.
 //
 // This package is not part of the supported API.
 package lazy

@@ -63,8 +63,8 @@ func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pen
 	return w
 }
 
-// limitToTenants withholds the records of the tenants that have exceeded their throughput, and ends the wait when
-// one of them may go on. If all topics have a limit, the response has at most the bytes of one second.
+// limitToTenants withholds the records of the tenants that have exceeded their throughput, and ends the wait
+// when one of them may go on. If all topics have a limit, the response has at most the bytes of one second.
 func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
 	if !account.IsNeeded() {
 		return

@@ -179,8 +179,8 @@ func (b *planner) find(t *kmsg.ProduceRequestTopic, described *image.Topic) (fou
 	return found, b.admitToTenant(described, t)
 }
 
-// admitToTenant charges the records for a topic to its tenant, and returns a retriable error if they have to wait.
-// Refused records count too, so that a tenant without storage cannot flood the node.
+// admitToTenant charges the records for a topic to its tenant, and returns a retriable error if they have to
+// wait. Refused records count too, so that a tenant without storage cannot flood the node.
 func (b *planner) admitToTenant(described *image.Topic, t *kmsg.ProduceRequestTopic) error {
 	if b.client.Tenants.IsNeeded() {
 		bytes := 0
@@ -194,8 +194,8 @@ func (b *planner) admitToTenant(described *image.Topic, t *kmsg.ProduceRequestTo
 	return b.env.CheckStorage(described)
 }
 
-// countStored adds a batch to the storage of its tenant. If the broker has made it larger by recompressing it,
-// that counts towards the tenant's throughput too.
+// countStored adds a batch to the storage of its tenant. If the broker has made it larger by recompressing
+// it, that counts towards the tenant's throughput too.
 func (b *planner) countStored(topic *image.Topic, partition int32, received, stored int) {
 	if p, exists := topic.Partition(partition); exists && b.client.Tenants.IsNeeded() {
 		b.env.Tenants.Stored(topic.Name, stored*len(p.Replicas))

@@ -193,8 +193,8 @@ func (a *Actor) acquire(one *sessionPartition) bool {
 	return true
 }
 
-// limitToTenant keeps the request in progress to the throughput of a partition's tenant, and reports whether it
-// may have records of that partition now.
+// limitToTenant keeps the request in progress to the throughput of a partition's tenant, and reports whether
+// it may have records of that partition now.
 func (a *Actor) limitToTenant(one *sessionPartition) bool {
 	topic, w := a.env.Image().TopicByID(one.Topic), a.pending
 	if topic == nil {

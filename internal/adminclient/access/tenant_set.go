@@ -283,7 +283,8 @@ func planPrefix(s *ops.Session, client *kgo.Client, plan *ops.Plan, before Tenan
 	return nil
 }
 
-// planPrincipals points out names that may be misspelt or still have access, and a grant to anonymous clients.
+// planPrincipals points out names that may be misspelt or still have access, and a grant to anonymous
+// clients.
 func (c *SetTenant) planPrincipals(s *ops.Session, client *kgo.Client, plan *ops.Plan, before, next Tenant) error {
 	for _, name := range slices.Concat(c.RemoveMembers, c.RemoveAdmins) {
 		switch principal := principalOf(strings.TrimSpace(name)); {

@@ -36,8 +36,8 @@ func (r *Reporter) observeTenants() {
 	r.exchange.tenants = own
 }
 
-// ledBytes returns the size of the partitions of a topic that this node leads, with all their replicas. Leaders
-// count for their followers, so that the figure stays the same while a node is down.
+// ledBytes returns the size of the partitions of a topic that this node leads, with all their replicas.
+// Leaders count for their followers, so that the figure stays the same while a node is down.
 func (r *Reporter) ledBytes(topic *image.Topic) (bytes int64) {
 	local := r.Table.TopicByID(topic.ID)
 	for _, p := range topic.Partitions {

@@ -1,6 +1,6 @@
 // Package tenants defines the tenants of a cluster. A tenant owns the topics, groups, transactional ids and
-// subjects whose names begin with its prefix, and the dead-letter topics that begin with "dlq." and its prefix.
-// No name has two owners, because prefixes do not overlap.
+// subjects whose names begin with its prefix, and the dead-letter topics that begin with "dlq." and its
+// prefix. No name has two owners, because prefixes do not overlap.
 //
 // Other packages enforce what a tenant says:
 //

@@ -117,7 +117,8 @@ func (t *Tenant) Check() error {
 	return nil
 }
 
-// overlap reports whether two prefixes have a name in common. Topics collide if they differ only in '.' and '_'.
+// overlap reports whether two prefixes have a name in common. Topics collide if they differ only in '.' and
+// '_'.
 func overlap(a, b string) bool {
 	a, b = strings.ReplaceAll(a, ".", "_"), strings.ReplaceAll(b, ".", "_")
 	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
