@@ -137,7 +137,8 @@ func (p *Planner) withBoundedDefaults(tail *image.Image, r CreateTopic) map[stri
 
 // checkBounds refuses valid configs that give a topic a value outside the bounds of its tenant. A value that
 // the topic has already may stay. current is nil for a new topic.
-func (p *Planner) checkBounds(tail *image.Image, name string, current *image.Topic, next image.Configs) error {
+func (p *Planner) checkBounds(tail *image.Image, name string, current *image.Topic, next image.Configs,
+) error {
 	t := limitingTenant(tail, name, next)
 	if current != nil && current.Copy != nil && current.Copy.String() == next[image.CopyConfig] {
 		t = image.Tenants(tail).OfTopic(name) // A client asks, since a mirror also renews the copy state.

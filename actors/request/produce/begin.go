@@ -154,7 +154,8 @@ func (b *planner) describe(t *kmsg.ProduceRequestTopic) *image.Topic {
 }
 
 // find authorizes the client and returns the local replicas of a topic, or nil if this node has none open.
-func (b *planner) find(t *kmsg.ProduceRequestTopic, described *image.Topic) (found *partition.Topic, _ error) {
+func (b *planner) find(t *kmsg.ProduceRequestTopic, described *image.Topic) (*partition.Topic, error) {
+	var found *partition.Topic
 	name := t.Topic
 	if b.refusal != nil {
 		return nil, b.refusal

@@ -131,7 +131,8 @@ func (r *Reporter) share(rounds int) {
 	}
 	stop := e.turn.advance(rounds)
 	stop.NotServing = r.state.Load().NotReady != nil
-	own := notice{findings, r.Peers.Self().Hello().Instance, stop, r.Account.MaxReplicas(), r.isCopy(), e.tenants}
+	instance := r.Peers.Self().Hello().Instance
+	own := notice{findings, instance, stop, r.Account.MaxReplicas(), r.isCopy(), e.tenants}
 	body, _ := json.Marshal(own) // It has only plain values.
 	e.unchanged += rounds
 	if e.unchanged < resendRounds && bytes.Equal(body, e.sent) && slices.Equal(instances, e.sentTo) {
