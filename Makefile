@@ -26,7 +26,7 @@ SIMHOURS ?= 1000
 PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
 SEEDED    := ./tests/seeded/%
 INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/mirrors ./tests/interop/manual ./tests/interop/restarts \
-             ./tests/interop/chaos ./tests/interop/haul
+             ./tests/interop/chaos ./tests/interop/haul ./tests/interop/ldap
 # `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
 # megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
@@ -149,6 +149,10 @@ imports: ## import topics from a real Apache Kafka; needs Java and Maven
 
 mirrors: ## follow a real Apache Kafka and take over from it, while three clients keep running
 	@bash tests/interop/mirrors/run.sh
+
+.PHONY: ldap
+ldap: ## log in through a real OpenLDAP server, with the Java client, kcat, the commands and the console
+	@bash tests/interop/ldap/run.sh
 
 restarts: ## restart the nodes of a cluster 30 times, while five kinds of clients start and run
 	@bash tests/interop/restarts/run.sh

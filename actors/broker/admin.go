@@ -118,8 +118,8 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 		Logins: r.security.newAuthenticator(login.AnyListener, []string{login.Plain}),
 		OAuth:  r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(), Tests: r.options.Faults != nil,
 		HasLogins:     func() bool { return r.policy.State().HasLogins() },
-		ListenerUsers: r.security.listenerUsers.Names(),
-		Registry:      r.security.consoleRegistry, EventReader: r.eventReader(),
+		ListenerUsers: r.security.listenerUsers.Names(), HasDirectory: r.security.directory != nil,
+		Registry: r.security.consoleRegistry, EventReader: r.eventReader(),
 	}
 	r.pages = r.options.Pages(host)
 	return r.pages

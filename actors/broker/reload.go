@@ -34,8 +34,8 @@ type tlsEndpoint struct {
 }
 
 // Reload reads the certificates, revocation lists and JWKS again. From next, it takes the passwords of key
-// stores, a changed admin.api_key, and changed passwords of the users of listeners. With nil, it only reads
-// the files. ctx bounds the wait for token issuers.
+// stores, a changed admin.api_key or ldap.bind_password, and changed passwords of the users of listeners.
+// With nil, it only reads the files. ctx bounds the wait for token issuers.
 func (r *Reloader) Reload(ctx context.Context, next *config.Config) Reloaded {
 	var result Reloaded
 	if next != nil {
@@ -46,6 +46,9 @@ func (r *Reloader) Reload(ctx context.Context, next *config.Config) Reloaded {
 	if err := r.security.oauth.Reload(ctx); err != nil {
 		result.Errors = append(result.Errors, err)
 	}
+	if err := r.security.directory.Reload(r.inForce.LDAP); err != nil {
+		result.Errors = append(result.Errors, err)
+	}
 	return result
 }
 
@@ -53,7 +56,7 @@ func (r *Reloader) Reload(ctx context.Context, next *config.Config) Reloaded {
 func reloadableSecrets(c *config.Config) map[string]*string {
 	peers, admin, registry := &c.PeerTLS, &c.Admin.TLS, &c.Registry.TLS
 	return map[string]*string{
-		"admin.api_key": &c.Admin.APIKey,
+		"admin.api_key": &c.Admin.APIKey, "ldap.bind_password": &c.LDAP.BindPassword,
 
 		"peer_tls.password": &peers.Password, "peer_tls.key_password": &peers.KeyPassword,
 		"admin.tls.password": &admin.Password, "admin.tls.key_password": &admin.KeyPassword,
@@ -69,6 +72,9 @@ func (r *Reloader) applySettings(next *config.Config, result *Reloaded) {
 	secrets := reloadableSecrets(now)
 	if now.Admin.APIKey == "" || next.Admin.APIKey == "" {
 		delete(secrets, "admin.api_key") // Whether there is a key decides whom the node trusts.
+	}
+	if now.LDAP.BindDN != next.LDAP.BindDN {
+		delete(secrets, "ldap.bind_password") // It is the password of another account.
 	}
 	for _, s := range config.Settings() {
 		// Naming a setting of the cluster is a change even with the default, which is then no longer inherited.

@@ -34,6 +34,7 @@ type security struct {
 	endpoints    []tlsEndpoint
 	metrics      *certs.Metrics
 	oauth        *login.OAuth      // nil without a token issuer
+	directory    *login.Directory  // nil without [ldap]
 	authQueue    *login.Queue      // limits the CPU time of authentication on all listeners
 	http         *tls.Config       // of the HTTP listener; nil: plain HTTP
 	peer         *tls.Config       // of the links between nodes; nil: they are not encrypted
@@ -75,6 +76,9 @@ func (s *security) secure(listeners []*kafkaListener) (err error) {
 			return err
 		}
 	}
+	if err := s.openDirectory(); err != nil {
+		return err
+	}
 	s.monitorCAFiles()
 	for _, l := range listeners {
 		if err := s.secureListener(l); err != nil {
@@ -107,7 +111,7 @@ func (s *security) secureListener(l *kafkaListener) (err error) {
 }
 
 // newAuthenticator returns a SASL authenticator for the given mechanisms. It looks credentials up in the
-// latest metadata image, and then among the users of a listener.
+// latest metadata image, then among the users of a listener, and last in the LDAP directory.
 func (s *security) newAuthenticator(listenerName string, mechanisms []string) *login.Authenticator {
 	return login.New(login.Options{
 		Mechanisms: mechanisms,
@@ -119,6 +123,7 @@ func (s *security) newAuthenticator(listenerName string, mechanisms []string) *l
 		Secret: func() []byte { return s.view.current.Image().Secret() },
 		Queue:  s.authQueue,
 
+		Directory:      s.directory,
 		Reauthenticate: s.maxSession,
 	})
 }
@@ -146,6 +151,7 @@ func (s *security) close() {
 		reloader.Close()
 	}
 	s.consoleRegistry.Close()
+	s.directory.Close()
 	if s.oauth != nil {
 		s.oauth.Close()
 	}

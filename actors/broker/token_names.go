@@ -85,11 +85,14 @@ func (n *tokenNames) ownerOfRole(name string) string {
 	return ""
 }
 
-// rival describes another issuer that has the same names. No node starts that way, but the prefixes are
-// settings of the cluster, which can change while it runs.
+// rival describes another issuer or the directory, if it has the same names. No node starts that way, but
+// the prefixes are settings of the cluster, which can change while it runs.
 func (n *tokenNames) rival(issuer, key string) string {
 	state := n.view.policy.State()
 	one := state.Issuer(issuer)
+	if state.Config.CollidesWithDirectory(one, key) {
+		return "somebody in the LDAP directory too"
+	}
 	for _, other := range state.Config.TokenIssuers() {
 		if other.Issuer != issuer && config.LackPrefix(one, other, key) {
 			return "somebody at the issuer " + other.Issuer + " too"

@@ -6,13 +6,14 @@ import (
 )
 
 // HasLogins reports whether the identity of a client matters: a listener authenticates its clients, the
-// console has single sign-on, or ACLs are enforced. The console and the admin routes then accept
-// credentials.
+// console has single sign-on, there is an LDAP directory, or ACLs are enforced. The console and the admin
+// routes then accept credentials.
 func (c *Config) HasLogins() bool {
 	if slices.ContainsFunc(c.TokenIssuers(), func(one OAuth) bool { return one.ClientID != "" }) {
 		return true
 	}
-	return c.Access.ACLs || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.RequiresAuth() })
+	return c.Access.ACLs || c.LDAP.URL != "" ||
+		slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.RequiresAuth() })
 }
 
 // ProxyHosts returns the host names of admin.hosts and admin.console_url, in lower case.

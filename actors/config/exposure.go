@@ -20,6 +20,7 @@ func (c *Config) Exposures() []Problem {
 			`peer_secret = "none" accepts the risk`,
 			c.Bind.Raft))
 	}
+	c.directoryExposures(&found)
 	issuers := c.TokenIssuers()
 	for i, one := range issuers {
 		if c.SignsOnEverybody(one) {

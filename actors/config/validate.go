@@ -43,6 +43,7 @@ func (c *Config) validate(found *problems) {
 	if slices.ContainsFunc(splitList(c.Admin.Hosts), func(host string) bool { return !validHost(host) }) {
 		v.found.add("", "admin.hosts", "takes host names, without a scheme or a port")
 	}
+	v.ldap(&c.LDAP)
 	v.registry(&c.Registry)
 	v.externalRegistry(c.Admin.Registry)
 	v.limits(c)

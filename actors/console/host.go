@@ -45,6 +45,7 @@ type Host struct {
 
 	// ListenerUsers names the users whose passwords are in the node's configuration.
 	ListenerUsers []string
+	HasDirectory  bool // Logins also asks an LDAP directory.
 
 	Registry    Registry
 	EventReader eventlog.Reader // of the events of the cluster
@@ -82,14 +83,14 @@ type Entry struct {
 	Seal      Seal
 
 	SSO       bool       // A provider has authenticated the person, so the seal does not count.
-	Groups    acl.Groups // from the provider's token
+	Groups    acl.Groups // from the provider's token or the directory
 	LogoutURL string     // ends the session at the provider; empty if there is no such address
 
-	validity login.Validity // of the provider's token; nil for a password
+	validity login.Validity // of the provider's token or the directory's entry; nil for a stored password
 }
 
 // IsRevoked reports whether a login has ended early: by a change of the password, or because a name in the
-// provider's token has become that of a stored user or role.
+// provider's token or in the directory has become that of a stored user or role.
 func (h *Host) IsRevoked(e Entry) bool {
 	if e.validity == nil {
 		return h.Seal(e.Principal) != e.Seal
@@ -119,8 +120,12 @@ func (h *Host) LogIn(ctx context.Context, user, password, from string) (Entry, e
 		h.Env.RecordFailedLogin(client, login.Plain, causeOf(err))
 		return Entry{}, err
 	}
-	h.Env.Record(client, audit.LoggedIn, login.Plain, protocol.None)
-	return Entry{Principal: who.Principal, Until: who.Until, Seal: seal}, nil
+	h.Env.Record(auditClient(who.Principal, from), audit.LoggedIn, login.Plain, protocol.None)
+	entry := Entry{Principal: who.Principal, Groups: who.Groups, Until: who.Until, Seal: seal}
+	if who.Directory {
+		entry.validity = exchange.Validity()
+	}
+	return entry, nil
 }
 
 // Seal returns the current fingerprint of a principal's credentials, or the zero Seal if there are none.
@@ -151,7 +156,9 @@ func (h *Host) May(who Person, operation acl.Operation, on acl.Resource) bool {
 }
 
 // HasUsers reports whether any user can log in with a password.
-func (h *Host) HasUsers() bool { return h.Env.Image().Users().Len() > 0 || len(h.ListenerUsers) > 0 }
+func (h *Host) HasUsers() bool {
+	return h.Env.Image().Users().Len() > 0 || len(h.ListenerUsers) > 0 || h.HasDirectory
+}
 
 // HTTPS reports whether browsers reach the pages over TLS, of the node or of a proxy.
 func (h *Host) HTTPS() bool { return h.TLS || strings.HasPrefix(h.URL, "https:") }

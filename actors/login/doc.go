@@ -8,7 +8,7 @@
 // including re-authentication (KIP-368). Client certificates are handled by actors/login/certs.
 //
 //	mechanism      file                  the client's secret is checked against
-//	PLAIN          sasl_plain.go         the user's SCRAM credential
+//	PLAIN          sasl_plain.go         the user's SCRAM credential, or the LDAP directory (directory.go)
 //	SCRAM-SHA-*    sasl_scram.go         the SCRAM credential of the user, or of a delegation token
 //	OAUTHBEARER    sasl_oauthbearer.go   the JWKS of the token's issuer
 //
@@ -20,6 +20,7 @@
 //
 //   - A client cannot find out whether a user exists. An unknown user gets a decoy credential, so neither
 //     the error text, nor the number of messages, nor the salt, nor the work before the response tells.
+//     A directory's own work may differ between users, and during its outage unknown users cost less.
 //   - An Error has two texts: a generic one for the client, and one for the log that names the user and the
 //     cause. Neither contains a password, a key or a token.
 //   - One Queue per node limits the CPU time that unauthenticated clients can use, and shares it fairly among

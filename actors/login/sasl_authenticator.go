@@ -34,6 +34,9 @@ type Options struct {
 	// OAuth validates OAUTHBEARER tokens. If it is nil, that mechanism is disabled.
 	OAuth *OAuth
 
+	// Directory checks the passwords of PLAIN that no credential matches. It may be nil.
+	Directory *Directory
+
 	// Secret returns the key from which decoy credentials for unknown users are derived. It should be
 	// random, the same on all nodes, and never change. If Secret is nil or returns nothing, a random local
 	// key is used.
@@ -60,9 +63,18 @@ type Token struct {
 // Identity is the result of a successful authentication.
 type Identity struct {
 	Principal string     // such as "User:ann"
-	Groups    acl.Groups // from the claim of an OAuth token
+	Groups    acl.Groups // from the claim of an OAuth token, or from the directory
 	Until     time.Time  // when the session expires unless the client re-authenticates; zero: never
 	Token     bool       // the client used a delegation token, and so may not create other tokens
+	Directory bool       // the LDAP directory has checked the password, and its answer counts only until Until
+}
+
+// DirectoryUntil returns the end of a login through the directory in Unix milliseconds, and 0 for other logins.
+func (i *Identity) DirectoryUntil() int64 {
+	if !i.Directory {
+		return 0
+	}
+	return i.Until.UnixMilli()
 }
 
 // Authenticator performs the server side of SASL authentication for one listener. It is safe for concurrent

@@ -38,7 +38,7 @@ func (x *Exchange) Mechanism() string { return x.mechanism }
 // client has authenticated; the reply, which may be empty, must still be sent. Every error is an *Error and
 // ends the exchange. Unless it is Busy, the caller reports it as SASL_AUTHENTICATION_FAILED.
 //
-// Step may block until ctx ends, while it waits for CPU time or for a JWKS refresh.
+// Step may block until ctx ends, while it waits for CPU time, a JWKS refresh or the LDAP directory.
 func (x *Exchange) Step(ctx context.Context, message []byte) (reply []byte, who *Identity, err error) {
 	switch {
 	case x.refusal != nil:

@@ -12,6 +12,7 @@ import (
 // plainSteps implements SASL/PLAIN (RFC 4616), which takes one client message. The cluster stores no
 // plaintext passwords, so the password is checked against the user's SCRAM credential: the cheaper
 // SCRAM-SHA-256 if it exists, and otherwise SCRAM-SHA-512. A wrong password always costs the work of both.
+// If no credential matches, the LDAP directory decides, provided that there is one.
 type plainSteps struct{}
 
 func (plainSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byte, *Identity, error) {
@@ -24,10 +25,17 @@ func (plainSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byte
 		return nil, nil, errAuthzID(user, authzID)
 	}
 	credential, mechanism, found := x.authenticator.findAny(user)
-	same, err := x.matches(ctx, password, credential, mechanism)
+	directory, same := x.authenticator.options.Directory, false
+	if found || !directory.answersAtOnce(user, password) {
+		same, err = x.matches(ctx, password, credential, mechanism)
+	}
 	switch {
 	case err != nil:
 		return nil, nil, err
+	case directory != nil && (!found || !same):
+		var who *Identity
+		who, x.validity, err = directory.logIn(ctx, user, password)
+		return []byte{}, who, err
 	case !found:
 		return nil, nil, wrongPlain("there is no user " + quoted(user))
 	case !same:

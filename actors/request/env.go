@@ -187,12 +187,14 @@ type Client struct {
 	// Principal identifies the client, by Kafka's type and name. It is empty for the other brokers and for
 	// the program that embeds this one, which may do everything.
 	Principal string
-	// Groups are the groups that the client's OAuth token names. The memberships that the cluster stores
-	// count in addition.
+	// Groups are the groups that the client's OAuth token or directory entry names. The memberships that the
+	// cluster stores count in addition.
 	Groups acl.Groups
 	// Token is true if the client has authenticated with a delegation token. Such a client may not create
 	// further tokens.
 	Token bool
+	// DirectoryUntil is the end of a login through the LDAP directory in Unix milliseconds, and otherwise 0.
+	DirectoryUntil int64
 
 	// Connection is the one over which the request has come, or nil.
 	Connection *coordinatorkit.Connection

@@ -41,6 +41,7 @@ const (
 	Renewal          Kind = "certificate-renewal"
 	TokenIssuer      Kind = "token-issuer"
 	SettingsDiffer   Kind = "settings-differ"
+	LDAP             Kind = "ldap"
 	UnusableACL      Kind = "unusable-acl"
 	Registry         Kind = "registry"
 	Backlog          Kind = "backlog"
@@ -168,6 +169,8 @@ var Problems = []Definition{
 	// The next restart of a rolling change must not wait for that change to end.
 	{Kind: SettingsDiffer, Means: "the nodes have different settings or listeners", Cost: attention,
 		Traits: AllowsRestart, Manual: adviceFollows},
+	{Kind: LDAP, Means: "the users of the LDAP directory cannot log in", Cost: degraded, Traits: AllowsRestart,
+		Advice: "check the directory, and the settings of [ldap]"},
 	{Kind: UnusableACL, Means: "`matches no client`", Cost: attention, Manual: adviceFollows},
 	{Kind: Registry, Means: "the schema registry does not work", Cost: outage, Traits: AllowsRestart | Passing,
 		Manual: adviceFollows},

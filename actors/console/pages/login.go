@@ -92,7 +92,7 @@ func (s *site) logIn(w http.ResponseWriter, r *http.Request) {
 		status := http.StatusUnauthorized
 		e.Problem = "This name and this password do not belong together."
 		if refused, is := errors.AsType[*login.Error](err); is && refused.Busy {
-			status, e.Problem = http.StatusServiceUnavailable, "Too many people log in at once; try again."
+			status, e.Problem = http.StatusServiceUnavailable, "The password cannot be checked now; try again."
 		}
 		s.loginPage(w, r, status, e)
 		return

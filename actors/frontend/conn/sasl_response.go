@@ -22,6 +22,7 @@ const failedAuthDelay = 100 * time.Millisecond
 // client get the new one before their next request.
 func (a *Actor) onAuthenticated(c *kit.Context, m authenticated) {
 	a.client.Principal, a.client.Groups, a.client.Token = m.who.Principal, m.who.Groups, m.who.Token
+	a.client.DirectoryUntil = m.who.DirectoryUntil()
 	a.publishClient()
 	// An anonymous TLS client has presented no certificate, so there is nothing to audit.
 	if m.who.Principal != request.Anonymous || m.mechanism != sslMechanism {

@@ -131,6 +131,7 @@ func CAFiles(c *config.Config) []CAFile {
 	}
 	add("client_metrics.ca", c.ClientMetrics.CA, c.ClientMetrics.Endpoint != "")
 	add("admin.registry.ca", c.Admin.Registry.CA, c.Admin.Console)
+	add("ldap.ca", c.LDAP.CA, c.LDAP.URL != "")
 	add("remote.ca", c.Remote.CA, c.Remote.URL != "")
 	if complete := len(c.TokenIssuers()) > len(c.Issuers); complete && c.OAuth.CA != "" {
 		files = append(files, CAFile{Setting: "oauth.ca", Path: c.OAuth.CA, Optional: !c.NeedsTokenIssuers()})

@@ -33,16 +33,20 @@ const (
 	RegistryPort = "registry."
 )
 
+// Directory is the prefix of the keys that decide who logs in through LDAP, and with which groups.
+const Directory = "ldap."
+
 // The values of features that stay on the node.
 const (
 	someFile      = "FILE"
 	someSecret    = "SECRET"
+	someURL       = "URL"       // Each node may prefer the servers near it.
 	someDirectory = "DIRECTORY" // Nodes may mount it at different paths. BucketAccess tells if it is the same.
 )
 
 // placeholders says in words what each of those values means.
 var placeholders = map[string]string{
-	someFile: "is set", someSecret: "is set", someDirectory: "names a directory",
+	someFile: "is set", someSecret: "is set", someDirectory: "names a directory", someURL: "is set",
 }
 
 // openListenerLine stands for the default listener, without TLS or a login.
@@ -55,6 +59,8 @@ var featureKeys = map[string]string{
 	"access.token_secret": someSecret, "admin.api_key": someSecret,
 	"admin.tls.cert": someFile, "admin.tls.clients": "", "admin.tls.names": "",
 	"registry.tls.cert": someFile, "registry.tls.clients": "", "registry.tls.names": "",
+	"ldap.url": someURL, "ldap.user_base": "", "ldap.user_dn": "", "ldap.user_attribute": "",
+	"ldap.user_filter": "", "ldap.group_base": "", "ldap.group_filter": "",
 }
 
 func settingFeatures(c *config.Config) (features []Feature) {

@@ -30,6 +30,9 @@ var weakenings = map[string]string{
 	"oauth.clock_skew":        "Tokens are then accepted for NEW after they have expired, instead of OLD.",
 	"oauth.allow_no_audience": "Tokens that name no audience are then accepted.",
 
+	"ldap.login_time":  "A user who is removed from the directory then keeps access for NEW instead of OLD.",
+	"ldap.share_roles": "A group of the directory then has the rights of the stored role with its name.",
+
 	"remote.lag":             "The time until records are in the bucket is then NEW instead of OLD.",
 	"remote.backup_interval": "The time between backups is then NEW instead of OLD.",
 	"remote.backup_topics":   "Backups then have the records of fewer topics: NEW instead of OLD.",
@@ -54,5 +57,5 @@ func (p Plan) Weakening() string {
 // confirmation.
 func (p Plan) ConcernsAccess() bool {
 	table, _, _ := strings.Cut(p.After.Key, ".")
-	return table == "access" || table == "admin" || table == "oauth"
+	return table == "access" || table == "admin" || table == "oauth" || table == "ldap"
 }

@@ -204,6 +204,7 @@ func (a *Access) logIn(r *http.Request, who caller, bootstrap bool) (caller, *re
 	_, identity, _ := exchange.Step(r.Context(), []byte(message)) // Refusal has the error, also of a token
 	if identity != nil {
 		who.Principal, who.Groups, who.trusted = identity.Principal, identity.Groups, authenticator == a.FirstUser
+		who.DirectoryUntil = identity.DirectoryUntil()
 		return who, nil
 	}
 	failure := exchange.Refusal()

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
@@ -21,6 +22,12 @@ func startupProblems(settings *config.Config) []config.Problem {
 	problems := append(MissingListener(settings), sharedPorts(settings)...)
 	for _, reason := range broker.Problems(*settings) {
 		problems = append(problems, config.Problem{Reason: reason})
+	}
+	if settings.LDAP.URL != "" {
+		if _, err := login.NewDirectoryClient(settings.LDAP); err != nil {
+			key, reason, _ := strings.Cut(err.Error(), " ")
+			problems = append(problems, config.Problem{Key: strings.TrimSuffix(key, ":"), Reason: reason})
+		}
 	}
 	id, there := StoredNode(settings.DataDir)
 	info, err := os.Stat(settings.DataDir)

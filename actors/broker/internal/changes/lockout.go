@@ -57,6 +57,11 @@ func lockoutWarnings(plan policy.Plan, caller admin.CallerAccess) (warnings []st
 	if reason := whyLockedOut(before, after, caller); reason != "" {
 		warnings = append(warnings, "This may lock you out: "+reason+".")
 	}
+	if plan.State.Config.AdmitsWholeDirectory() && !plan.OldState.Config.AdmitsWholeDirectory() {
+		warnings = append(warnings, "This locks out all users of the LDAP directory, since no ldap.user_filter "+
+			"says who may be an administrator.")
+	}
+	directoryHasAdministrator := caller.DirectoryUntil != 0 && after.mayAlter(caller.Client)
 	stays := func(principal string) bool { return slices.Contains(after.SuperUsers, principal) }
 	switch {
 	case after.deniesByDefault() && !before.deniesByDefault():
@@ -65,7 +70,7 @@ func lockoutWarnings(plan policy.Plan, caller admin.CallerAccess) (warnings []st
 			show.Counted(len(after.SuperUsers), "super user", "super users")+".")
 	case after.Enforced && len(before.SuperUsers) > 0 && !slices.ContainsFunc(before.SuperUsers, stays):
 		warnings = append(warnings, "This locks out all present super users, except where ACLs allow them.")
-	case before.hasAdministrator() && !after.hasAdministrator():
+	case before.hasAdministrator() && !after.hasAdministrator() && !directoryHasAdministrator:
 		warnings = append(warnings, "No user with a password could change access any more.")
 	case plan.After.Issuer != "" && plan.After.Key != "oauth.clock_skew":
 		warnings = append(warnings, "This locks out all clients whose tokens from "+plan.After.Issuer+

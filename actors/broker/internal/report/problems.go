@@ -42,6 +42,9 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	if r.IssuerProblems != nil {
 		add(events.TokenIssuer, r.IssuerProblems()...)
 	}
+	if r.LDAPProblems != nil {
+		add(events.LDAP, r.LDAPProblems()...)
+	}
 	alarms = append(alarms, r.recopyAlarms()...)
 	alarms = append(alarms, r.moveAlarms()...)
 	alarms = append(alarms, r.scrubAlarms(r.Shards.ScrubStatus())...)

@@ -53,6 +53,7 @@ type Sources struct {
 	Account        *capacity.Account
 	DropAbandoned  func()                                 // frees what clients have left in the account
 	IssuerProblems func() []string                        // nil without a token issuer
+	LDAPProblems   func() []string                        // may be nil
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 	Schemas        iter.Seq2[string, capacity.Amount]     // the footprint of that registry, or nil
 }

@@ -38,7 +38,7 @@ func (c *conversion) settleLogins(merged *config.Config, endpoints []endpoint, i
 func hasAdminCredentials(c *config.Config) bool {
 	deniesByDefault := c.Access.ACLs && !c.Access.OpenUnruled
 	asksForCertificates := cmp.Or(c.Admin.TLS.Clients, config.NoCertificates) != config.NoCertificates
-	return c.Access.FirstUser != "" || c.Admin.APIKey != "" || len(listenerUsers(c)) > 0 ||
+	return c.Access.FirstUser != "" || c.Admin.APIKey != "" || len(listenerUsers(c)) > 0 || c.LDAP.URL != "" ||
 		c.NeedsTokenIssuers() || deniesByDefault && len(c.TokenIssuers()) > 0 ||
 		asksForCertificates && (deniesByDefault || c.Admin.TLS.Names != "")
 }

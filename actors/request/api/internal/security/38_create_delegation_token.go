@@ -83,6 +83,9 @@ func CreateDelegationToken(env *request.Env, client request.Client, r *protocol.
 	if body.MaxLifetimeMillis > 0 {
 		lifetime = min(lifetime, body.MaxLifetimeMillis)
 	}
+	if client.DirectoryUntil != 0 { // The token must not outlast the user's removal from the directory.
+		lifetime = min(lifetime, client.DirectoryUntil-now)
+	}
 	t.Last, t.Expires = now+lifetime, now+min(lifetime, tokenLifetime.Milliseconds())
 	task.Items = []common.Change{{}}
 	if code != protocol.None {

@@ -43,6 +43,9 @@ func previewChange(
 	if before.Enforced || client.Principal != request.Anonymous { // An open cluster locks nobody out.
 		caller := acl.Question{Principal: client.Principal, Host: client.Host, Groups: client.Groups}
 		preview.LocksOutCaller, preview.LocksOutAll = lockouts(before, after, caller)
+		if client.DirectoryUntil != 0 && after.isAdmin(caller) { // The directory has the caller's password.
+			preview.LocksOutAll = false
+		}
 	}
 	known := before.principals()
 	for _, principal := range proposal.About {
