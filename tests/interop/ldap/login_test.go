@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -133,7 +134,7 @@ func TestAServerWithoutATrustedCertificateGetsNoPassword(t *testing.T) {
 
 func TestAFrozenDirectoryStallsOnlyItsOwnLogins(t *testing.T) {
 	s := startSlapd(t)
-	c := startNode(t, s, "url = 'LDAPS'\n"+patient+searching)
+	c := startNode(t, s, "url = 'LDAPS'\nca = 'CA'\ntimeout = '20s'\n"+searching)
 	c.sees("ann", "orders salaries")
 	must(t, s.process.Signal(syscall.SIGSTOP))
 	var stalled sync.WaitGroup
@@ -157,9 +158,10 @@ func TestAFrozenDirectoryStallsOnlyItsOwnLogins(t *testing.T) {
 			t.Errorf("got %v, want a closed connection", err)
 		}
 	}
-	if _, metrics := c.get(c.HTTP+"/metrics", "root", "stored-secret"); !strings.Contains(metrics, `kind="ldap"`) {
-		t.Error("the metrics lack the problem")
-	}
+	await(t, "the metrics have the outage", func() bool {
+		_, metrics := c.get(c.HTTP+"/metrics", "root", "stored-secret")
+		return regexp.MustCompile(`chronik_cluster_problems\{.*cost="degraded".*\} 1`).MatchString(metrics)
+	})
 	must(t, s.process.Signal(syscall.SIGCONT))
 	await(t, "bob logs in", func() bool { _, err := c.topics("bob", "bob-secret"); return err == nil })
 	c.succeeds("ann", "cluster status --wait 2m")
