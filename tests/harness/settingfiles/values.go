@@ -77,6 +77,9 @@ var inheritable = map[string]Inheritable{
 	"oauth.user_prefix":       unordered("staff-", "guest-"),
 	"oauth.group_prefix":      unordered("staff-", "guest-"),
 
+	"ldap.login_time":  ordered("10m", "2h"),
+	"ldap.share_roles": ordered("false", "true"),
+
 	"remote.lag":             ordered("10m", "2h"),
 	"remote.grace":           ordered("2h", "10m"),
 	"remote.backup_interval": ordered("2m", "unlimited"),
@@ -128,6 +131,22 @@ func (f Feature) Deviations() []File {
 	return []File{lacks, differs}
 }
 
+// Directory is a file with an LDAP directory. AllFeatures has none, since an embedded node would not start.
+var Directory = File{
+	"ldap.url": "ldaps://private", "ldap.user_dn": "uid={user},o=a", "ldap.user_attribute": "mail",
+	"ldap.user_filter": "(o=a)", "ldap.group_base": "o=a", "ldap.group_filter": "(member={dn})",
+}
+
+// OtherDirectory has a change to Directory for each of its features.
+var OtherDirectory = map[string]File{
+	"ldap.user_dn":        {"ldap.user_dn": "uid={user},o=b"},
+	"ldap.user_base":      {"ldap.user_base": "o=a", "ldap.bind_dn": "cn=a", "ldap.user_dn": ""},
+	"ldap.user_attribute": {"ldap.user_attribute": ""},
+	"ldap.user_filter":    {"ldap.user_filter": ""},
+	"ldap.group_base":     {"ldap.group_base": "o=b"},
+	"ldap.group_filter":   {"ldap.group_filter": ""},
+}
+
 // Issuer returns the fewest lines that name a token issuer, whose keys are in the file jwks.
 func Issuer(jwks string) File {
 	return File{"oauth.issuer": "issuer", "oauth.jwks": jwks, "oauth.audience": "kafka,other"}
@@ -154,7 +173,7 @@ func OfClusterScope(t testing.TB) (settings []Inheritable, required []Feature) {
 	for _, setting := range config.Settings() {
 		at := slices.IndexFunc(features, func(f Feature) bool { return f.Key == setting.Key })
 		switch values, known := inheritable[setting.Key]; {
-		case (setting.Scope == config.ClusterScope) != (known || at >= 0):
+		case (setting.Scope == config.ClusterScope) != (known || at >= 0 || OtherDirectory[setting.Key] != nil):
 			t.Fatalf("%s has the scope %q; exactly the settings of cluster scope need values in package "+
 				"settingfiles", setting.Key, setting.Scope)
 		case known:
