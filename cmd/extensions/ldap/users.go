@@ -26,7 +26,7 @@ func (c *client) authenticate(conn *ldap.Conn, user, password string) (*ldap.Ent
 		}
 		entry, err := c.searchUser(conn, dn, ldap.ScopeBaseObject, user)
 		if ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInsufficientAccessRights) {
-			return nil, login.Rejection("the user may not read the own entry")
+			return nil, login.Rejection("the user may not read their own entry")
 		}
 		return entry, err
 	}
