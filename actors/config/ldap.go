@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// LDAP is the table [ldap]: a directory that checks the passwords of SASL/PLAIN, the console, the admin routes
-// and the schema registry. Only chronik-server has it; an embedded node does not start with a URL.
+// LDAP is the table [ldap]: a directory that checks the passwords of SASL/PLAIN, the console, the admin
+// routes and the schema registry. Only chronik-server has it; an embedded node does not start with a URL.
 type LDAP struct {
 	URL     string        `toml:"url" scope:"node" help:"servers of the LDAP directory in the order of preference, separated by commas: ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS; needs access.acls or ldap.user_filter"`
 	CA      string        `toml:"ca" scope:"node" is:"path" help:"PEM file with the CAs of the directory's certificates; empty: the system's CAs"`

@@ -69,7 +69,7 @@ type Identity struct {
 	Directory bool       // the LDAP directory has checked the password, and its answer counts only until Until
 }
 
-// DirectoryUntil returns the end of a login through the directory in Unix milliseconds, and 0 for other logins.
+// DirectoryUntil returns the end of a login through the directory in Unix milliseconds, and otherwise 0.
 func (i *Identity) DirectoryUntil() int64 {
 	if !i.Directory {
 		return 0

@@ -3,6 +3,7 @@ package policy
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/chronik-go/chronik/tests/harness/settingfiles"
@@ -43,13 +44,23 @@ func TestEachFeatureIsChangedAndRevertedNodeByNode(t *testing.T) {
 		changes[feature.Key] = feature.Deviations()
 	}
 	for _, key := range append(slices.Sorted(maps.Keys(featureKeys)), keyIssuer) {
+		usual := featured
+		if strings.HasPrefix(key, Directory) {
+			if usual = featured.With(settingfiles.Directory); usual[key] == "" {
+				usual = usual.With(settingfiles.OtherDirectory[key])
+			}
+			changes[key] = []file{{}}
+			for line := range usual {
+				changes[key][0][line] = featured[line]
+			}
+		}
 		if len(changes[key]) == 0 {
 			t.Errorf("no change of %s is tested", key)
 		}
 		for _, change := range changes[key] {
-			c := newCluster(t, featured, featured)
-			c.roll(featured.With(change), func(s *State) { contains(t, s.Missing, key) })
-			c.roll(featured, func(*State) {})
+			c := newCluster(t, usual, usual)
+			c.roll(usual.With(change), func(s *State) { contains(t, s.Missing, key) })
+			c.roll(usual, func(*State) {})
 		}
 	}
 }
