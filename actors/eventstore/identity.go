@@ -121,7 +121,9 @@ func withoutReplacement(name string) string {
 }
 
 // mayContinue reports whether a stored history shows that a name comes again, whatever it looks like.
-func mayContinue(name string, e entry) bool { return !e.empty() && checkPart(managedPart(), name) == nil }
+func mayContinue(name string, e entry) bool {
+	return !e.empty() && checkPart(managedPart(), name) == nil
+}
 
 // checkName returns ErrGeneratedName if the next start of the actor is likely to have another name.
 func checkName(name string) error {
