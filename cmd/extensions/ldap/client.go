@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"net/url"
+	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
@@ -141,6 +142,11 @@ func (c *client) connect(ctx context.Context, server string) (*ldap.Conn, error)
 		transport = secured
 	}
 	conn := ldap.NewConn(transport, !startsTLS)
+	if deadline, has := ctx.Deadline(); has {
+		// The library stops reading at any message that follows its request for StartTLS. If that is not the
+		// response, it does not notice that the socket closes, and only its own timeout ends the wait.
+		conn.SetTimeout(max(time.Until(deadline), time.Millisecond))
+	}
 	conn.Start()
 	if startsTLS {
 		if err := conn.StartTLS(encryption); err != nil {

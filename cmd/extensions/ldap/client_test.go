@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
@@ -90,5 +91,35 @@ func TestAServerWithoutTLSGetsNoPassword(t *testing.T) {
 		if sent := <-received; err == nil || rejected || strings.Contains(string(sent), "hush") {
 			t.Errorf("%q: got %v, and the server has received %q", test, err, sent)
 		}
+	}
+}
+
+func TestANoticeInPlaceOfTheStartTLSResponseEndsInTime(t *testing.T) {
+	// An ExtendedResponse to message 0, with the result unavailable, as from a server that shuts down.
+	const notice = "\x30\x0c\x02\x01\x00\x78\x07\x0a\x01\x34\x04\x00\x04\x00"
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		if conn, err := listener.Accept(); err == nil {
+			defer conn.Close()
+			_, _ = conn.Read(make([]byte, 100))
+			_, _ = io.WriteString(conn, notice)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	defer cancel()
+	directory, _ := newClient(settings())
+	result := make(chan error, 1)
+	go func() { result <- directory.Probe(ctx, "ldap://"+listener.Addr().String()) }()
+	select {
+	case err := <-result:
+		if err == nil {
+			t.Error("the server counts as usable")
+		}
+	case <-time.After(10 * time.Second):
+		t.Error("the request outlasts its deadline")
 	}
 }
