@@ -39,7 +39,8 @@ type DirectoryOptions struct {
 	// LoginTime returns how long the directory's answer counts.
 	LoginTime func() time.Duration
 
-	// Closed returns why the node must not ask the directory at the moment, or "".
+	// Closed returns why the node must not ask the directory at the moment, or "". A reason also revokes
+	// the earlier logins.
 	Closed func() string
 
 	// UserOwner and GroupOwner describe whom else a name means in the cluster, or return "". An entry with such
@@ -156,6 +157,9 @@ func (d *Directory) logIn(ctx context.Context, user, password string) (*Identity
 	return who, func() (time.Time, error) {
 		if !time.Now().Before(until) {
 			return until, errLoginEnded
+		}
+		if reason := d.options.Closed(); reason != "" {
+			return until, errors.New("the users of the LDAP directory are locked out: " + reason)
 		}
 		return until, d.checkNames(login.DirectoryEntry)
 	}, nil

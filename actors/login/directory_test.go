@@ -136,6 +136,9 @@ func TestDirectoryTakesNoNameOfTheCluster(t *testing.T) {
 			t.Errorf("with a stored role of the group's name: got %v, and %v for the earlier login", who, revoked)
 		}
 		f.role, f.closed = "", "other settings"
+		if _, revoked := ann.Validity()(); revoked == nil {
+			t.Error("a login outlasts the closing of the directory")
+		}
 		if _, x := f.try(t, "ann", "right"); x.Refusal() == nil || !x.Refusal().Busy || f.Problems() == nil {
 			t.Errorf("a closed directory: got %v, %q", x.Refusal(), f.Problems())
 		}

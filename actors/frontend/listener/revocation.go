@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
@@ -20,6 +21,7 @@ type credentials struct {
 	passwords users.Set
 	tokens    users.Tokens
 	roles     acl.Set // A new role revokes the OAuth tokens that have a group of its name.
+	settings  string  // The revision of the cluster's settings, which can lock out the users of a directory.
 	enforced  bool    // access.disconnect_revoked
 }
 
@@ -31,8 +33,11 @@ func (a *Actor) pollCredentials(c *kit.Context) {
 		a.poll.Stop()
 		return
 	}
-	image := env.Image()
-	current := credentials{image.Users(), image.Tokens(), image.ACLs(), env.Access().DisconnectRevoked}
+	latest := env.Image()
+	current := credentials{
+		latest.Users(), latest.Tokens(), latest.ACLs(), latest.Policy()[image.PolicyRevision],
+		env.Access().DisconnectRevoked,
+	}
 	if current != a.credentials && (current.enforced || a.credentials.enforced) {
 		a.credentials = current
 		for _, child := range c.Children() {

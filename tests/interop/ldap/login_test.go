@@ -1,6 +1,7 @@
 package ldap
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -227,7 +228,20 @@ func TestChangesInTheClusterLetNobodyIn(t *testing.T) {
 	if got, err := c.command("ann", "config set access.acls false"); err == nil || !strings.Contains(got, "LDAP") {
 		t.Errorf("got %v, %s; want a question", err, got)
 	}
+	_, page = c.console("bob", "bob-secret")
+	bob := c.client("bob", "bob-secret")
+	connected := func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		offsets, err := bob.ListEndOffsets(ctx, "orders")
+		return err == nil && offsets.Error() == nil
+	}
+	await(t, "bob is connected", connected)
 	c.succeeds("root", "config set access.acls false --yes")
+	await(t, "bob's connection ends", func() bool { return !connected() })
+	if !strings.Contains(page(), `type="password"`) {
+		t.Error("a console session goes on without ACLs")
+	}
 	if status, _ := c.console("bob", "bob-secret"); status != http.StatusServiceUnavailable {
 		t.Errorf("without ACLs: got %d, want 503", status)
 	}
