@@ -26,9 +26,7 @@ func (s *security) openDirectory() (err error) {
 			}
 			return cluster.State().Closed(policy.Directory)
 		},
-		UserOwner: func(name string) string {
-			return cmp.Or(names.ownerOfUser(name, ""), names.issuerOf(name, config.UserPrefixKey))
-		},
+		UserOwner: names.ownerOfEntry,
 		GroupOwner: func(name string) string {
 			if !cluster.Config().LDAP.ShareRoles && names.ownerOfRole(name) != "" {
 				return "a stored role, which only ldap.share_roles permits"
@@ -37,6 +35,15 @@ func (s *security) openDirectory() (err error) {
 		},
 	})
 	return err
+}
+
+// ownerOfEntry describes whom else the name of a directory's user means, or returns "". The console takes
+// passwords before a new node has metadata, when any name may be that of a stored user.
+func (n *tokenNames) ownerOfEntry(name string) string {
+	if n.view.current.Image().ClusterID() == "" {
+		return "a stored user, for all that a node without metadata knows"
+	}
+	return cmp.Or(n.ownerOfUser(name, ""), n.issuerOf(name, config.UserPrefixKey))
 }
 
 // issuerOf describes the token issuer whose prefix a name has, or returns "".

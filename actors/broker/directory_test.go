@@ -19,3 +19,9 @@ func TestAnEmbeddedNodeRefusesADirectory(t *testing.T) {
 		t.Errorf("got %v, want an error that names the setting", err)
 	}
 }
+
+func TestANodeWithoutMetadataLeavesNoNameToTheDirectory(t *testing.T) {
+	if names := (tokenNames{view: new(newClusterView(1))}); names.ownerOfEntry("root") == "" {
+		t.Error("the directory would get the password of a stored user, and could log in under that name")
+	}
+}
