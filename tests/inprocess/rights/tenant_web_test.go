@@ -174,7 +174,11 @@ func (n *node) addSubject(prefix string) func(string) string {
 	r := (&scene{topic: systemtopics.Schemas}).request(kmsg.Produce, 9).(*kmsg.ProduceRequest)
 	r.Acks, r.TimeoutMillis, r.Topics[0].Partitions[0].Records = -1, 5000, batch.Build(batch.Options{}, association)
 	n.allow("", everything(), nil)
-	if got := codes(n.ask(r)); got != "" {
+	unguard := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: topicConfig, ResourceName: systemtopics.Schemas, // No route writes an association.
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "deletion.protection", Value: new("false")}},
+	}}}
+	if got := codes(n.administer(unguard)) + codes(n.ask(r)); got != "" {
 		n.t.Fatal(got)
 	}
 	n.rule(nil)
