@@ -18,8 +18,8 @@ func (e *Env) MayInTenant(c Client, operation acl.Operation, t *tenants.Tenant) 
 // AdministersUnruled reports whether client c may alter the cluster only because that has no ACL. The first
 // tenant would end that, and so lock c out.
 func (e *Env) AdministersUnruled(c Client) bool {
-	return !e.exemptFromACLs(c) &&
-		e.Access().Decide(e.Image().ACLs(), questionOf(c, acl.Alter), acl.Cluster).Reason == acl.OpenUnruled
+	decision := e.Access().Decide(e.Image().ACLs(), questionOf(c, acl.Alter), acl.Cluster)
+	return decision.Reason == acl.OpenUnruled && !e.exemptFromACLs(c)
 }
 
 // TenantStatus returns a tenant with its usage.

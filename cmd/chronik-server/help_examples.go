@@ -65,8 +65,9 @@ var examples = map[string][]string{
 		"acl allow Group:payments read 'orders-*' --group billing",
 	},
 	"tenant": {
-		"tenant set teama --prefix teama- --partitions 100 --storage 50GiB",
-		"tenant set teama --admin ann --member Group:payments --bound retention.ms=1h..7d",
+		"tenant set teama --prefix teama- --storage 50GiB",
+		"tenant set teama --admin ann --member Group:payments",
+		"tenant set teama --bound retention.ms=1h..7d",
 		"tenant set teama --produce-rate 10MB --storage unlimited",
 		"tenant show teama",
 	},

@@ -40,7 +40,7 @@ func nodeMetrics(options Options) http.HandlerFunc {
 
 // withoutTopics leaves out the metrics that have the label topic or tenant.
 func withoutTopics(all prometheus.Gatherer) prometheus.GathererFunc {
-	isTopic := func(label *dto.LabelPair) bool { return label.GetName() == "topic" || label.GetName() == "tenant" }
+	isTopic := func(l *dto.LabelPair) bool { return l.GetName() == "topic" || l.GetName() == "tenant" }
 	hasTopic := func(series *dto.Metric) bool { return slices.ContainsFunc(series.GetLabel(), isTopic) }
 	return func() ([]*dto.MetricFamily, error) {
 		families, err := all.Gather()

@@ -230,8 +230,10 @@ func tenantChanges(before, next Tenant) (changes []string) {
 			changes = append(changes, limit.Name+" "+limit.limitText())
 		}
 	}
-	for _, key := range missingFrom(slices.Collect(maps.Keys(next.Bounds)), slices.Sorted(maps.Keys(before.Bounds))) {
-		changes = append(changes, key+" "+unlimited)
+	for _, key := range slices.Sorted(maps.Keys(before.Bounds)) {
+		if _, stays := next.Bounds[key]; !stays {
+			changes = append(changes, key+" "+unlimited)
+		}
 	}
 	changes = append(changes, missingFrom(before.BoundTexts(), next.BoundTexts())...)
 	describe := func(principals []string, what string) {
@@ -283,8 +285,9 @@ func planPrefix(s *ops.Session, client *kgo.Client, plan *ops.Plan, before Tenan
 	return nil
 }
 
-// planPrincipals points out names that may be misspelt or still have access, and a grant to anonymous clients.
-func (c *SetTenant) planPrincipals(s *ops.Session, client *kgo.Client, plan *ops.Plan, before, next Tenant) error {
+// planPrincipals points out names that may be misspelt or keep access, and a grant to anonymous clients.
+func (c *SetTenant) planPrincipals(s *ops.Session, client *kgo.Client, plan *ops.Plan, before, next Tenant,
+) error {
 	for _, name := range slices.Concat(c.RemoveMembers, c.RemoveAdmins) {
 		switch principal := principalOf(strings.TrimSpace(name)); {
 		case slices.Contains(next.Admins, principal):

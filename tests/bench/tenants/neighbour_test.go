@@ -23,13 +23,14 @@ import (
 const (
 	recordBytes      = 1024
 	neighbourClients = 4               // producers, and as many consumers; the tenant has one of each
-	warmUp           = 3 * time.Second // It is longer than the burst that a rate allows.
+	warmUp           = 2 * time.Second // It is longer than the burst that a rate allows.
+	maxBehind        = 32 << 20        // Producers pause beyond it, so that no backlog is carried into the measured time.
 	goal             = 0.8
 )
 
 var (
-	rounds = flag.Int("rounds", 3, "how often each figure is measured")
-	length = flag.Duration("for", 5*time.Second, "how long each figure is measured")
+	rounds = flag.Int("rounds", 5, "how often each figure is measured")
+	length = flag.Duration("for", 3*time.Second, "how long each figure is measured")
 	rate   = flag.String("rate", "10MiB", "the produce rate and the consume rate of the neighbour")
 
 	program string
@@ -105,7 +106,7 @@ func measure(b *testing.B, limit string) (tenant, neighbour rates) {
 }
 
 // traffic counts the bytes of the values that the clients of a tenant move.
-type traffic struct{ produced, consumed atomic.Int64 }
+type traffic struct{ produced, consumed, behind atomic.Int64 }
 
 // take returns the rates since its last call.
 func (t *traffic) take(since time.Duration) rates {
@@ -129,17 +130,24 @@ func (t *traffic) flood(ctx context.Context, b *testing.B, clients *sync.WaitGro
 		count := func(_ *kgo.Record, err error) {
 			if report(err); err == nil {
 				t.produced.Add(recordBytes)
+				t.behind.Add(recordBytes)
 			}
 		}
 		for ctx.Err() == nil {
-			client.Produce(ctx, &kgo.Record{Value: value}, count)
+			if t.behind.Load() > maxBehind {
+				time.Sleep(time.Millisecond)
+			} else {
+				client.Produce(ctx, &kgo.Record{Value: value}, count)
+			}
 		}
 	})
 	clients.Go(func() {
 		for ctx.Err() == nil {
 			fetches := client.PollFetches(ctx)
 			report(fetches.Err())
-			t.consumed.Add(int64(fetches.NumRecords()) * recordBytes)
+			bytes := int64(fetches.NumRecords()) * recordBytes
+			t.consumed.Add(bytes)
+			t.behind.Add(-bytes)
 		}
 	})
 }

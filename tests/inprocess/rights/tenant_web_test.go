@@ -295,6 +295,8 @@ func (n *node) checkPageInTenant(user caller, line consoleRoute) {
 		denied := cmp.Or(line.denied, 403)
 		if strings.HasSuffix(line.route, " move") && slices.Contains(foreignTypes, kmsg.ACLResourceTypeTopic) {
 			denied = 400 // The offsets of a foreign topic are hidden, so the group has none to move.
+		} else if strings.HasSuffix(line.route, " abort") {
+			denied = 404 // A foreign transaction is hidden.
 		}
 		if hidden == "" {
 			n.expectInTenant(user, request, body, denied)

@@ -64,9 +64,9 @@ func (s Set) matchTenant(m match, who *subject, q query) match {
 	return m
 }
 
-// reachesAllTenants reports whether a resource leads to what tenants own, and so must not be open to all either.
-// The cluster has the ACLs and the deletion of any topic, the system topics have everybody's offsets and schemas,
-// and a delegation token logs in as its owner.
+// reachesAllTenants reports whether a resource leads to what tenants own, and so must not be open to all
+// either. The cluster has the ACLs and the deletion of any topic, the system topics have everybody's offsets
+// and schemas, and a delegation token logs in as its owner.
 func reachesAllTenants(on Resource) bool {
 	switch on.Type {
 	case kmsg.ACLResourceTypeTopic:
