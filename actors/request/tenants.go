@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// MayInTenant reports whether client c is a member or an admin of a tenant, and as such may perform operation.
-// A DENY that covers all topics of the tenant outweighs that.
+// MayInTenant reports whether client c is a member or an admin of a tenant, and as such may perform
+// operation. A DENY that covers all topics of the tenant outweighs that.
 func (e *Env) MayInTenant(c Client, operation acl.Operation, t *tenants.Tenant) bool {
 	return e.Image().ACLs().TenantAllows(t, questionOf(c, operation)) && e.May(c, operation, acl.Topic(t.Prefix))
 }
@@ -28,8 +28,8 @@ func (e *Env) TenantStatus(t *tenants.Tenant) tenants.Status {
 	return tenants.Status{Tenant: *t, Usage: usage, Mirror: image.MirrorOfTenant(e.Image(), t)}
 }
 
-// FetchAccount returns the account that is charged with the fetches of client c, or nil for a standby. A
-// throttle would hold up all topics on its connection. Anybody can choose the client id, so it counts only
+// FetchAccount returns the account that is charged with the fetches of client c, or nil for a standby,
+// which must not fall behind for a tenant's consumers. Anybody can choose the client id, so it counts only
 // with one of the permissions on the cluster that a mirror has for cuts and for users.
 func (e *Env) FetchAccount(c Client) *quota.TenantAccount {
 	if c.ID == MirrorClientID && (e.May(c, acl.ClusterAction, acl.Cluster) || e.May(c, acl.Alter, acl.Cluster)) {
@@ -38,8 +38,8 @@ func (e *Env) FetchAccount(c Client) *quota.TenantAccount {
 	return c.Tenants
 }
 
-// CheckStorage returns an error if the tenant of a topic has used up its storage. It is retriable except for an
-// import, which suspends retention and so would wait in vain.
+// CheckStorage returns an error if the tenant of a topic has used up its storage. It is retriable except for
+// an import, which suspends retention and so would wait in vain.
 func (e *Env) CheckStorage(topic *image.Topic) error {
 	t := image.Tenants(e.Image()).OfTopic(topic.Name)
 	if t == nil || !e.Tenants.IsFull(t) || topic.Copy.CopiesFor(e.Image(), t) {

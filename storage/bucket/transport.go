@@ -41,13 +41,20 @@ type transport struct {
 	next  *http.Transport
 	count func(operation string, bytes int64, err error)
 	skew  atomic.Int64 // between our clock and that in the last answer, as a time.Duration
+
+	vet vetter
+	// sign, if set, returns the request to send in the place of the library's.
+	sign func(*http.Request) *http.Request
 }
 
-func newTransport(trust *tls.Config, options Options) *transport {
+// vetter returns an error unless the head of an answer is the service's own.
+type vetter func(*http.Request, *http.Response) error
+
+func newTransport(trust *tls.Config, options Options, vet vetter) *transport {
 	if options.Dial == nil {
 		options.Dial = (&net.Dialer{Timeout: dialTime}).DialContext
 	}
-	return &transport{count: options.Count, next: &http.Transport{
+	return &transport{count: options.Count, vet: vet, next: &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         options.Dial,
 		TLSClientConfig:     trust,
@@ -67,7 +74,7 @@ func (t *transport) RoundTrip(req *http.Request) (resp *http.Response, err error
 	if operationOf(req) != operationList {
 		return t.send(req)
 	}
-	err = retry(req.Context(), transientS3, func() error {
+	err = retry(req.Context(), transientRequest, func() error {
 		resp, err = t.fetchPage(req)
 		if last, wanted := req.Context().Value(pageErrorKey{}).(*error); wanted && req.Context().Err() == nil {
 			*last = err
@@ -119,7 +126,9 @@ func (t *transport) send(req *http.Request) (*http.Response, error) {
 	e.watchdog = time.AfterFunc(stallTime, func() {
 		cancel(fmt.Errorf("%w: the service is silent for %s, or far too slow", errTimedOut, stallTime))
 	})
-	req = req.WithContext(ctx)
+	if req = req.WithContext(ctx); t.sign != nil {
+		req = t.sign(req)
+	}
 	if req.Body != nil && req.Body != http.NoBody {
 		req.Body = &sentBody{req.Body, e, req.ContentLength}
 	}
@@ -133,12 +142,12 @@ func (t *transport) send(req *http.Request) (*http.Response, error) {
 		t.skew.Store(int64(time.Since(date)))
 	}
 	e.progress(0)
-	if err := vet(req, resp); err != nil {
+	if err := t.vet(req, resp); err != nil {
 		_ = resp.Body.Close() // Nothing in it is of use.
 		e.end(err)
 		return nil, err
 	}
-	resp.Body = &receivedBody{ReadCloser: resp.Body, roundTrip: e, err: refusalOf(resp.StatusCode)}
+	resp.Body = &receivedBody{ReadCloser: resp.Body, roundTrip: e, err: refusalOf(resp)}
 	return resp, nil
 }
 
@@ -148,19 +157,20 @@ func operationOf(req *http.Request) string {
 		return operationPut
 	case req.Method == http.MethodDelete:
 		return operationDelete
-	case req.URL.Query().Has("list-type"):
+	case req.URL.Query().Has("list-type"), req.URL.Query().Get("comp") == "list":
 		return operationList
 	}
 	return operationGet
 }
 
-func refusalOf(status int) error {
+func refusalOf(resp *http.Response) error {
+	status := resp.StatusCode
 	switch {
 	case status < http.StatusMultipleChoices:
 		return nil
 	case status == http.StatusNotFound:
 		return ErrMissing
-	case status == http.StatusPreconditionFailed:
+	case status == http.StatusPreconditionFailed, resp.Header.Get(azureCodeHeader) == azureExists:
 		return ErrExists
 	}
 	return fmt.Errorf("HTTP %d", status)

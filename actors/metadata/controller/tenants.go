@@ -125,13 +125,20 @@ func (p *Planner) withBoundedDefaults(tail *image.Image, r CreateTopic) map[stri
 			configs[name] = new(strconv.FormatInt(bound.Nearest(value), 10))
 		}
 	}
-	maps.Copy(configs, r.Configs)
+	for name, value := range r.Configs {
+		configs[name] = value
+		most := t.Bounds[name].Max
+		if most > 0 && value != nil && *value == "-1" && strings.HasPrefix(r.Name, tenants.DeadLetterPrefix) {
+			configs[name] = new(strconv.FormatInt(most, 10)) // Workers ask to keep dead letters as long as possible.
+		}
+	}
 	return configs
 }
 
 // checkBounds refuses valid configs that give a topic a value outside the bounds of its tenant. A value that
 // the topic has already may stay. current is nil for a new topic.
-func (p *Planner) checkBounds(tail *image.Image, name string, current *image.Topic, next image.Configs) error {
+func (p *Planner) checkBounds(tail *image.Image, name string, current *image.Topic, next image.Configs,
+) error {
 	t := limitingTenant(tail, name, next)
 	if current != nil && current.Copy != nil && current.Copy.String() == next[image.CopyConfig] {
 		t = image.Tenants(tail).OfTopic(name) // A client asks, since a mirror also renews the copy state.
@@ -164,5 +171,8 @@ func CheckBounds(t *tenants.Tenant, name string, layers kafkaconfig.Layers, curr
 func topicNumber(layers kafkaconfig.Layers, configs image.Configs, name string) (_ int64, isSet bool) {
 	layers.Topic = configs
 	value, err := strconv.ParseInt(strings.TrimSpace(layers.TopicValue(name)), 10, 64)
+	if whole, isLocal := strings.CutPrefix(name, "local."); isLocal && value == -2 { // It follows the whole log.
+		return topicNumber(layers, configs, whole)
+	}
 	return value, err == nil
 }
