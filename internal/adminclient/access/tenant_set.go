@@ -230,8 +230,10 @@ func tenantChanges(before, next Tenant) (changes []string) {
 			changes = append(changes, limit.Name+" "+limit.limitText())
 		}
 	}
-	for _, key := range missingFrom(slices.Collect(maps.Keys(next.Bounds)), slices.Sorted(maps.Keys(before.Bounds))) {
-		changes = append(changes, key+" "+unlimited)
+	for _, key := range slices.Sorted(maps.Keys(before.Bounds)) {
+		if _, stays := next.Bounds[key]; !stays {
+			changes = append(changes, key+" "+unlimited)
+		}
 	}
 	changes = append(changes, missingFrom(before.BoundTexts(), next.BoundTexts())...)
 	describe := func(principals []string, what string) {

@@ -174,7 +174,11 @@ func (n *node) addSubject(prefix string) func(string) string {
 	r := (&scene{topic: systemtopics.Schemas}).request(kmsg.Produce, 9).(*kmsg.ProduceRequest)
 	r.Acks, r.TimeoutMillis, r.Topics[0].Partitions[0].Records = -1, 5000, batch.Build(batch.Options{}, association)
 	n.allow("", everything(), nil)
-	if got := codes(n.ask(r)); got != "" {
+	unguard := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: topicConfig, ResourceName: systemtopics.Schemas, // No route writes an association.
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "deletion.protection", Value: new("false")}},
+	}}}
+	if got := codes(n.administer(unguard)) + codes(n.ask(r)); got != "" {
 		n.t.Fatal(got)
 	}
 	n.rule(nil)
@@ -291,6 +295,8 @@ func (n *node) checkPageInTenant(user caller, line consoleRoute) {
 		denied := cmp.Or(line.denied, 403)
 		if strings.HasSuffix(line.route, " move") && slices.Contains(foreignTypes, kmsg.ACLResourceTypeTopic) {
 			denied = 400 // The offsets of a foreign topic are hidden, so the group has none to move.
+		} else if strings.HasSuffix(line.route, " abort") {
+			denied = 404 // A foreign transaction is hidden.
 		}
 		if hidden == "" {
 			n.expectInTenant(user, request, body, denied)
