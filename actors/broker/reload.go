@@ -33,9 +33,9 @@ type tlsEndpoint struct {
 	reloader *certs.Reloader
 }
 
-// Reload reads the certificates, revocation lists and JWKS again. From next, it takes the passwords of key
-// stores, a changed admin.api_key, and changed passwords of the users of listeners. With nil, it only reads
-// the files. ctx bounds the wait for token issuers.
+// Reload reads the certificates, revocation lists, keytab and JWKS again. From next, it takes the passwords
+// of key stores, a changed admin.api_key, and changed passwords of the users of listeners. With nil, it only
+// reads the files. ctx bounds the wait for token issuers.
 func (r *Reloader) Reload(ctx context.Context, next *config.Config) Reloaded {
 	var result Reloaded
 	if next != nil {
@@ -43,6 +43,11 @@ func (r *Reloader) Reload(ctx context.Context, next *config.Config) Reloaded {
 		r.applyListeners(next.Listeners, &result)
 	}
 	r.reloadCertificates(&result)
+	if kerberos := r.security.kerberos; kerberos != nil {
+		if err := kerberos.Reload(); err != nil {
+			result.Errors = append(result.Errors, err)
+		}
+	}
 	if err := r.security.oauth.Reload(ctx); err != nil {
 		result.Errors = append(result.Errors, err)
 	}

@@ -135,7 +135,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	if err := r.security.secure(r.listeners.all); err != nil {
 		return err
 	}
-	r.report.IssuerProblems = r.security.issuerProblems
+	r.report.IssuerProblems, r.report.Kerberos = r.security.issuerProblems, r.security.kerberos
 	common := admin.Access{Env: r.shared.Env, Starting: r.report.IsStarting}
 	common.ProxyHosts = r.options.Config.Admin.ProxyHosts()
 	isNew := r.storage.home.Dir.ClusterID() == ""

@@ -34,6 +34,7 @@ type security struct {
 	endpoints    []tlsEndpoint
 	metrics      *certs.Metrics
 	oauth        *login.OAuth      // nil without a token issuer
+	kerberos     login.Kerberos    // nil without a keytab
 	authQueue    *login.Queue      // limits the CPU time of authentication on all listeners
 	http         *tls.Config       // of the HTTP listener; nil: plain HTTP
 	peer         *tls.Config       // of the links between nodes; nil: they are not encrypted
@@ -63,6 +64,9 @@ func (s *security) secure(listeners []*kafkaListener) (err error) {
 		}
 	}
 	if err := s.openOAuth(); err != nil {
+		return err
+	}
+	if s.kerberos, err = login.OpenKerberos(settings, s.kerberosNameTaken, s.options.Log); err != nil {
 		return err
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
@@ -119,6 +123,7 @@ func (s *security) newAuthenticator(listenerName string, mechanisms []string) *l
 		Secret: func() []byte { return s.view.current.Image().Secret() },
 		Queue:  s.authQueue,
 
+		Kerberos:       s.kerberos,
 		Reauthenticate: s.maxSession,
 	})
 }
@@ -144,6 +149,9 @@ func (s *security) close() {
 	}
 	for _, reloader := range s.certMonitors {
 		reloader.Close()
+	}
+	if s.kerberos != nil {
+		s.kerberos.Close()
 	}
 	s.consoleRegistry.Close()
 	if s.oauth != nil {

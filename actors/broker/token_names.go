@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -90,10 +91,33 @@ func (n *tokenNames) ownerOfRole(name string) string {
 func (n *tokenNames) rival(issuer, key string) string {
 	state := n.view.policy.State()
 	one := state.Issuer(issuer)
+	if key == config.UserPrefixKey && n.own.RivalsKerberos(one) {
+		return "somebody in Kerberos too"
+	}
 	for _, other := range state.Config.TokenIssuers() {
 		if other.Issuer != issuer && config.LackPrefix(one, other, key) {
 			return "somebody at the issuer " + other.Issuer + " too"
 		}
 	}
 	return ""
+}
+
+// kerberosNameTaken keeps a Kerberos principal from the name of a user who logs in otherwise, as guard does
+// for tokens.
+func (s *security) kerberosNameTaken(name string) error {
+	if s.options.Config.Kerberos.ShareNames {
+		return nil
+	}
+	names := tokenNames{view: s.view, listenerUsers: &s.listenerUsers}
+	owner := names.ownerOfUser(name, "")
+	for _, issuer := range s.view.policy.Config().TokenIssuers() {
+		if issuer.UserPrefix != "" && strings.HasPrefix(name, issuer.UserPrefix) {
+			owner = "somebody at the issuer " + issuer.Issuer
+		}
+	}
+	if owner == "" {
+		return nil
+	}
+	return errors.New("is the name of " + owner + "; map it to another with kerberos.principal_rules, or set " +
+		"kerberos.share_names = true")
 }

@@ -12,7 +12,7 @@ import (
 // It is false without listeners.
 func (c *Config) NeedsPasswords() bool {
 	return len(c.KafkaListeners()) > 0 && !slices.ContainsFunc(c.KafkaListeners(), func(one Listener) bool {
-		return len(one.SASL) == 0 || one.Users != "" || slices.Contains(one.SASL, OAuthBearer)
+		return one.Users != "" || !one.NeedsPasswords()
 	})
 }
 

@@ -47,6 +47,7 @@ func (c *Config) Complete() (notes []string, err error) {
 	c.Limits.completeBurst(c.Limits.ConnectionMemory != Default().Limits.ConnectionMemory)
 	notes = append(notes, c.completeListeners(&found)...)
 	notes = append(notes, c.completeIssuers(&found)...)
+	notes = append(notes, c.completeKerberos(&found)...)
 	c.Admin.completeConsoleURL(&found)
 	c.completeBind(&found)
 	notes = append(notes, c.completeAdvertise(&found)...)

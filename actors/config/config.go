@@ -35,6 +35,7 @@ type Config struct {
 	Access       Access       `toml:"access"`
 	OAuth        OAuth        `toml:"oauth"`
 	Issuers      []OAuth      `toml:"issuers"`
+	Kerberos     Kerberos     `toml:"kerberos"`
 	Audit        Audit        `toml:"audit"`
 	Limits       Limits       `toml:"limits"`
 	Storage      Storage      `toml:"storage"`

@@ -26,6 +26,10 @@ func (c *Config) Exposures() []Problem {
 			found.add("", c.tableOf(one)+".client_id", "would make everybody who can sign on at "+one.Issuer+
 				" an administrator; set access.acls = true, or required_claims for that issuer")
 		}
+		if c.RivalsKerberos(one) {
+			found.add("", c.tableOf(one)+"."+UserPrefixKey, "is missing, so the tokens of "+one.Issuer+" could act "+
+				"as the users of Kerberos; give the issuer a prefix, or set kerberos.share_names = true")
+		}
 		for _, earlier := range issuers[:i] {
 			for _, key := range c.ambiguousPrefixes(earlier, one) {
 				found.add("", issuersKey+"."+key, fmt.Sprintf("is missing, so the tokens of %s and %s could act as "+

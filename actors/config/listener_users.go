@@ -46,7 +46,7 @@ func (l *Listener) checkUsers(access *Access, wrong func(key, reason string)) {
 	switch first, password := access.First(); {
 	case err != nil:
 		wrong("users", err.Error())
-	case len(passwords) > 0 && (len(l.SASL) == 0 || slices.Equal(l.SASL, []string{OAuthBearer})):
+	case len(passwords) > 0 && !l.TakesPasswords():
 		wrong("users", "cannot log in unless sasl has PLAIN or SCRAM")
 	case passwords[first] != "" && passwords[first] != password:
 		wrong("users", "has the user of access.first_user with another password")

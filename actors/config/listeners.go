@@ -26,7 +26,7 @@ type Listener struct {
 	Bind      string      `toml:"bind" help:"address to listen on: HOST:PORT, or :PORT for all addresses"`
 	Advertise string      `toml:"advertise" default:"the host of bind; for all addresses the host of the own [[peers]] entry, else localhost" help:"address that is advertised to the clients of this listener (advertised.listeners): HOST or HOST:PORT; the port defaults to that of bind"`
 	TLS       ListenerTLS `toml:"tls"`
-	SASL      []string    `toml:"sasl" help:"SASL mechanisms, with one of which every client has to log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER; empty: no SASL (sasl.enabled.mechanisms)"`
+	SASL      []string    `toml:"sasl" help:"SASL mechanisms, with one of which every client has to log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI; empty: no SASL (sasl.enabled.mechanisms)"`
 	Users     string      `toml:"users" is:"secret" help:"users who can log in without being stored in the cluster, like those of a JAAS file: a line of CSV whose fields are NAME:PASSWORD; a stored user of the same name takes precedence"`
 }
 
@@ -67,9 +67,10 @@ const (
 	ScramSHA256 = "SCRAM-SHA-256"
 	ScramSHA512 = "SCRAM-SHA-512"
 	OAuthBearer = "OAUTHBEARER"
+	GSSAPI      = "GSSAPI"
 )
 
-var mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer}
+var mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer, GSSAPI}
 
 // Encrypted reports whether the listener uses TLS.
 func (l *Listener) Encrypted() bool { return l.TLS.Cert != "" }

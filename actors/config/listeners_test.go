@@ -82,7 +82,7 @@ func TestListenersThatCannotBe(t *testing.T) {
 		"[[listeners]]\nname = \"a\"":                                 "listeners.bind: a: is missing",
 		"[[listeners]]\nname = \"a\"\nbind = \"host\"":                `"host" is not HOST:PORT`,
 		entry("") + "\n" + entry(""):                                  `"a" is the name of two listeners`,
-		entry("sasl = [\"GSSAPI\"]"):                                  `"GSSAPI" is not one of PLAIN, SCRAM-SHA-256`,
+		entry("sasl = [\"DIGEST\"]"):                                  `"DIGEST" is not one of PLAIN, SCRAM-SHA-256`,
 		entry("sasl = [1]"):                                           "takes texts",
 		entry("sals = [\"PLAIN\"]"):                                   "did you mean listeners.sasl?",
 		entry("tls = { key = \"a.pem\" }"):                            "listeners.tls.cert: a: is missing",

@@ -1,5 +1,5 @@
 // Package login implements the server side of SASL authentication, with the mechanisms PLAIN, SCRAM-SHA-256,
-// SCRAM-SHA-512 and OAUTHBEARER, and OpenID Connect single sign-on for the console.
+// SCRAM-SHA-512, OAUTHBEARER and GSSAPI, and OpenID Connect single sign-on for the console.
 //
 // Each SASL listener has an Authenticator. When a client selects a mechanism with SaslHandshake,
 // Authenticator.Begin starts an Exchange. Exchange.Step then takes the payload of each SaslAuthenticate
@@ -11,6 +11,7 @@
 //	PLAIN          sasl_plain.go         the user's SCRAM credential
 //	SCRAM-SHA-*    sasl_scram.go         the SCRAM credential of the user, or of a delegation token
 //	OAUTHBEARER    sasl_oauthbearer.go   the JWKS of the token's issuer
+//	GSSAPI         sasl_gssapi.go        the node's keytab, by cmd/extensions/kerberos
 //
 // SCRAM credentials and delegation tokens come from the latest metadata image. OAuth holds the trusted token
 // issuers. It validates the access tokens of OAUTHBEARER, and has an SSO for each issuer at which the

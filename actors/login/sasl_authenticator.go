@@ -14,10 +14,11 @@ const (
 	ScramSHA256 = "SCRAM-SHA-256"
 	ScramSHA512 = "SCRAM-SHA-512"
 	OAuthBearer = "OAUTHBEARER"
+	GSSAPI      = "GSSAPI"
 )
 
 // Known returns the names of all SASL mechanisms that this package implements.
-func Known() []string { return []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer} }
+func Known() []string { return []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer, GSSAPI} }
 
 // Options configure an Authenticator.
 type Options struct {
@@ -33,6 +34,9 @@ type Options struct {
 
 	// OAuth validates OAUTHBEARER tokens. If it is nil, that mechanism is disabled.
 	OAuth *OAuth
+
+	// Kerberos accepts GSSAPI tickets. If it is nil, that mechanism is disabled.
+	Kerberos Kerberos
 
 	// Secret returns the key from which decoy credentials for unknown users are derived. It should be
 	// random, the same on all nodes, and never change. If Secret is nil or returns nothing, a random local
@@ -76,7 +80,8 @@ type Authenticator struct {
 // New returns an Authenticator. It ignores unknown mechanisms.
 func New(o Options) *Authenticator {
 	o.Mechanisms = slices.DeleteFunc(slices.Clone(o.Mechanisms), func(name string) bool {
-		return !slices.Contains(Known(), name) || name == OAuthBearer && o.OAuth == nil
+		return !slices.Contains(Known(), name) || name == OAuthBearer && o.OAuth == nil ||
+			name == GSSAPI && o.Kerberos == nil
 	})
 	if o.Queue == nil {
 		o.Queue = NewQueue()
@@ -110,6 +115,8 @@ func (a *Authenticator) Begin(mechanism string) (*Exchange, error) {
 		x.steps = plainSteps{}
 	case OAuthBearer:
 		x.steps = bearerSteps{}
+	case GSSAPI:
+		x.steps = &gssapiSteps{}
 	}
 	return x, nil
 }

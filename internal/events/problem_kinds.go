@@ -161,7 +161,7 @@ var Problems = []Definition{
 		Advice: "if that does not run any more, repeat chronik-server restore"},
 	{Kind: Certificate, Means: "a certificate in use is not valid", Cost: outage,
 		Advice: "replace the certificate's files"},
-	{Kind: Renewal, Means: "`changed certificate files are refused`", Cost: attention,
+	{Kind: Renewal, Means: "`changed certificate files are refused`, or a changed keytab is", Cost: attention,
 		Advice: "correct the files before the node restarts"},
 	{Kind: TokenIssuer, Means: "the keys of a token issuer cannot be read", Cost: degraded,
 		Advice: "check the issuer, and that the nodes reach it"},

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/chronik-go/chronik/actors/login/namerule"
 )
 
 // Anonymous is the principal of a client without a certificate.
@@ -12,7 +14,7 @@ const Anonymous = "User:ANONYMOUS"
 
 // PrincipalMapper maps certificate subjects to principals. A nil PrincipalMapper uses the distinguished name
 // unchanged.
-type PrincipalMapper struct{ rules []rule }
+type PrincipalMapper struct{ rules []namerule.Rule }
 
 // ParsePrincipalRules parses rules in the syntax of Kafka's ssl.principal.mapping.rules: DEFAULT takes the
 // distinguished name as it is, and RULE:pattern/replacement/ replaces it if the pattern matches all of it;
@@ -31,13 +33,13 @@ func ParsePrincipalRules(text string) (*PrincipalMapper, error) {
 		rest = after
 	}
 	if len(names.rules) == 0 {
-		names.rules = []rule{{}}
+		names.rules = []namerule.Rule{{}}
 	}
 	return names, nil
 }
 
 // parseRule reads one rule and the comma behind it. It returns nil for an empty one.
-func parseRule(text string) (*rule, string, error) {
+func parseRule(text string) (*namerule.Rule, string, error) {
 	body, isRule := strings.CutPrefix(text, "RULE:")
 	if !isRule {
 		word, rest, _ := strings.Cut(text, ",")
@@ -45,7 +47,7 @@ func parseRule(text string) (*rule, string, error) {
 		case "":
 			return nil, strings.TrimSpace(rest), nil
 		case "DEFAULT":
-			return &rule{}, strings.TrimSpace(rest), nil
+			return &namerule.Rule{}, strings.TrimSpace(rest), nil
 		}
 		return nil, "", fmt.Errorf("%q is neither DEFAULT nor RULE:pattern/replacement/", strings.TrimSpace(word))
 	}
@@ -54,12 +56,12 @@ func parseRule(text string) (*rule, string, error) {
 	if !complete || !also {
 		return nil, "", fmt.Errorf("%q needs two slashes: RULE:pattern/replacement/", text)
 	}
-	one, err := newRule(pattern, replacement)
+	one, err := namerule.New(pattern, replacement)
 	if err != nil {
 		return nil, "", err
 	}
 	if rest != "" && (rest[0] == 'L' || rest[0] == 'U') {
-		one.letterCase, rest = rest[0], rest[1:]
+		one.LetterCase, rest = rest[0], rest[1:]
 	}
 	after, rest, _ := strings.Cut(rest, ",")
 	if after = strings.TrimSpace(after); after != "" {
@@ -102,7 +104,7 @@ func (n *PrincipalMapper) apply(name string) (string, error) {
 		return name, nil
 	}
 	for i := range n.rules {
-		if result, fits := n.rules[i].apply(name); fits {
+		if result, fits := n.rules[i].Apply(name); fits {
 			return result, nil
 		}
 	}

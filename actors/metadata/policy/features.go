@@ -55,6 +55,7 @@ var featureKeys = map[string]string{
 	"access.token_secret": someSecret, "admin.api_key": someSecret,
 	"admin.tls.cert": someFile, "admin.tls.clients": "", "admin.tls.names": "",
 	"registry.tls.cert": someFile, "registry.tls.clients": "", "registry.tls.names": "",
+	"kerberos.realm": "", "kerberos.principal_rules": "", "kerberos.share_names": "",
 }
 
 func settingFeatures(c *config.Config) (features []Feature) {

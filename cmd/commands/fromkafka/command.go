@@ -7,13 +7,16 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
+	"github.com/chronik-go/chronik/internal/textfile"
 )
 
 // Command is chronik-server config from-kafka.
 type Command struct {
 	File string `arg:"" name:"file" help:"The server.properties of one broker."`
+	JAAS string `name:"jaas" placeholder:"FILE" help:"The JAAS file of that broker, for its Kerberos keytab and principal."`
 	JSON bool   `name:"json" help:"Print JSON, for programs: configuration, to_do and no_counterpart."`
 }
 
@@ -26,7 +29,11 @@ func (c *Command) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	result, err := convert.File(file, broker.Problems)
+	jaas, err := c.readJAAS(s)
+	if err != nil {
+		return ops.Misuse("--jaas: %v", err)
+	}
+	result, err := convert.File(file, jaas, broker.Problems)
 	if err != nil {
 		return ops.Misuse("%s: %v", c.File, err)
 	}
@@ -39,6 +46,20 @@ func (c *Command) Run(s *session.Session) error {
 	}
 	rest := comment("Without a counterpart:", result.NoCounterpart)
 	return s.Line("%s", strings.TrimSpace(tasks+"\n"+result.Configuration+"\n"+rest))
+}
+
+func (c *Command) readJAAS(s *session.Session) (map[string][]properties.LoginModule, error) {
+	if c.JAAS == "" {
+		return nil, nil
+	}
+	text, err := session.ReadSmall(config.FilePath(c.JAAS, s.Environ))
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return properties.ParseJAASFile(string(text))
 }
 
 func comment(title string, findings []convert.Finding) string {

@@ -17,7 +17,7 @@ type From struct {
 	Profile      *string  `name:"from-profile" placeholder:"NAME" group:"from" help:"Take all of this from ~/.config/chronik/profiles.toml."`
 	User         *string  `name:"from-user" placeholder:"NAME" group:"from" help:"Log in there as this user; the password comes from $CHRONIK_FROM_PASSWORD, --from-password-file or a question."`
 	PasswordFile *string  `name:"from-password-file" placeholder:"FILE" group:"from" help:"File with the password in its first line."`
-	Mechanism    *string  `name:"from-mechanism" placeholder:"NAME" group:"from" help:"PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER (default what the server has)."`
+	Mechanism    *string  `name:"from-mechanism" placeholder:"NAME" group:"from" help:"PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER (default what the server has)."`
 	TLS          bool     `name:"from-tls" group:"from" help:"Connect with TLS."`
 	CA           *string  `name:"from-ca" placeholder:"FILE" group:"from" help:"Authority that signed the server's certificate, if this machine does not know it."`
 	Cert         *string  `name:"from-cert" placeholder:"FILE" group:"from" help:"Certificate to show to the server."`

@@ -110,13 +110,17 @@ func (s *Session) logInTo(node *nodeapi.Client, preemptive bool) error {
 	if !logsIn {
 		return err
 	}
-	node.LogIn(func() (string, error) { return s.authorization(mechanism) }, preemptive)
+	node.LogIn(func() (string, error) { return s.authorization(mechanism) },
+		preemptive && mechanism != config.GSSAPI)
 	return nil
 }
 
 // authorization returns the session's password or token as the value of an Authorization header.
 func (s *Session) authorization(mechanism string) (string, error) {
 	t := s.target
+	if mechanism == config.GSSAPI {
+		return "", ops.Misuse(noKerberosOverHTTP)
+	}
 	if mechanism != config.OAuthBearer && strings.Contains(t.User, ":") {
 		return "", ops.Misuse("user %q cannot log in over HTTP, which allows no colon in a name", t.User)
 	}

@@ -46,6 +46,7 @@ func (t *target) useCommandConfig(file properties.Client) {
 		t.User, t.Password, t.PasswordFile, t.Mechanism = file.User, file.Password, "", file.Mechanism
 	} else {
 		file.DelegationToken, file.OAuth = t.file.DelegationToken, t.file.OAuth
+		file.Mechanism, file.Kerberos = t.file.Mechanism, t.file.Kerberos
 	}
 	if file.TLS != nil {
 		t.TLS, t.CA, t.Cert, t.Key = true, "", "", ""

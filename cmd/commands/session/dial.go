@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -16,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/kerberosclient"
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
@@ -111,6 +113,10 @@ func (t *target) explainConnectError(err error) error {
 	var unknown x509.UnknownAuthorityError
 	var connecting *net.OpError
 	switch {
+	case errors.Is(err, kerberosclient.ErrNoTicket):
+		return err
+	case errors.Is(err, kerr.SaslAuthenticationFailed) && t.usesKerberos():
+		return fmt.Errorf("%s does not accept the Kerberos ticket; its log says why: %w", servers, err)
 	case errors.Is(err, syscall.ECONNREFUSED) && len(t.Server) > 1: // The error is that of the last one alone.
 		return fmt.Errorf("none of %s answers: are the nodes running? --server says where to ask", servers)
 	case errors.Is(err, syscall.ECONNREFUSED):
@@ -124,11 +130,12 @@ func (t *target) explainConnectError(err error) error {
 		return fmt.Errorf("%s does not let %q in: %w", servers, t.User, err)
 	case errors.Is(err, kerr.IllegalSaslState):
 		return fmt.Errorf("%s has no logins: ask without a user, or at another port (%w)", servers, err)
-	case errors.Is(err, kerr.UnsupportedSaslMechanism) && t.Mechanism == "":
+	case errors.Is(err, kerr.UnsupportedSaslMechanism) && t.Mechanism == "" && !t.usesKerberos():
 		return fmt.Errorf("%s takes no password by SCRAM: name another way to log in with --mechanism; without "+
 			"TLS, PLAIN and OAUTHBEARER show the password to whoever listens on the way (%w)", servers, err)
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
-		return fmt.Errorf("%s does not take this way to log in (%s): %w", servers, t.Mechanism, err)
+		return fmt.Errorf("%s does not take this way to log in (%s): %w", servers,
+			cmp.Or(t.Mechanism, config.GSSAPI), err)
 	case errors.As(err, new(x509.HostnameError)):
 		return fmt.Errorf("%s shows a certificate for another host: give one of its names with --server (%w)",
 			servers, err)
@@ -160,4 +167,6 @@ func inQuotes(password string) bool {
 	return last > 0 && password[0] == password[last] && strings.ContainsRune(`"'`, rune(password[0]))
 }
 
-var mechanisms = []string{config.ScramSHA512, config.ScramSHA256, config.Plain, config.OAuthBearer}
+var mechanisms = []string{
+	config.ScramSHA512, config.ScramSHA256, config.Plain, config.OAuthBearer, config.GSSAPI,
+}

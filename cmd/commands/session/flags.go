@@ -14,7 +14,7 @@ type Flags struct {
 	Profile      *string  `name:"profile" group:"where" placeholder:"NAME" help:"Take all of this from ~/.config/chronik/profiles.toml ($CHRONIK_PROFILE)."`
 	User         *string  `short:"u" name:"user" group:"where" placeholder:"NAME" help:"Log in as this user ($CHRONIK_USER); the password comes from $CHRONIK_PASSWORD, --password-file or a question."`
 	PasswordFile *string  `name:"password-file" group:"where" placeholder:"FILE" help:"File with the password in its first line."`
-	Mechanism    *string  `name:"mechanism" group:"where" placeholder:"NAME" help:"PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, with the token as password (default what the server has)."`
+	Mechanism    *string  `name:"mechanism" group:"where" placeholder:"NAME" help:"PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI, or OAUTHBEARER with the token as password (default what the server has)."`
 	TLS          bool     `name:"tls" group:"where" help:"Connect with TLS."`
 	CA           *string  `name:"ca" group:"where" placeholder:"FILE" help:"Authority that signed the server's certificate, if this machine does not know it."`
 	Cert         *string  `name:"cert" group:"where" placeholder:"FILE" help:"Certificate to show to the server."`

@@ -173,6 +173,9 @@ func (s *Session) ownRegistry(address string, transport *registryTransport) (*sr
 	switch {
 	case err != nil:
 		return nil, err
+	case mechanism == config.GSSAPI:
+		transport.advice = noKerberosOverHTTP
+		return serde.NewClient(address, transport)
 	case !logsIn:
 		transport.advice = "log in with --user NAME, or with --mechanism OAUTHBEARER and a token as the password"
 		return serde.NewClient(address, transport)

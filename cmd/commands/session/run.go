@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/internal/kerberosclient"
 )
 
 // loginGraceTime is how long a node may refuse a login that has worked before. A node may learn of a new
@@ -25,13 +27,17 @@ func Run(world World, flags *Flags, command func(*Session) error) error {
 	defer s.Close()
 	err := s.dials.explain(command(s))
 	switch cause := context.Cause(world.Context); {
-	case !errors.Is(cause, kerr.SaslAuthenticationFailed), errors.Is(err, cause):
+	case !isLoginFailure(cause), errors.Is(err, cause):
 		return err
 	case errors.Is(err, context.Canceled):
 		return cause
 	default:
 		return errors.Join(cause, err)
 	}
+}
+
+func isLoginFailure(err error) bool {
+	return errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerberosclient.ErrNoTicket)
 }
 
 // loginWatch aborts a command whose logins to a node have failed for loginGraceTime.
@@ -50,7 +56,7 @@ func (w *loginWatch) OnBrokerConnect(node kgo.BrokerMetadata, _ time.Duration, _
 	switch first, failing := w.since[node.NodeID]; {
 	case err == nil:
 		delete(w.since, node.NodeID)
-	case !errors.Is(err, kerr.SaslAuthenticationFailed):
+	case !isLoginFailure(err):
 	case !failing:
 		w.since[node.NodeID] = time.Now()
 	case time.Since(first) >= loginGraceTime:

@@ -19,7 +19,13 @@ import (
 // mechanism reports whether the session logs in, and returns the mechanism if one was chosen.
 func (s *Session) mechanism() (wanted string, logsIn bool, err error) {
 	t := s.target
-	wanted = strings.ToUpper(strings.TrimSpace(t.Mechanism))
+	if t.usesKerberos() {
+		if s.flags.PasswordFile != nil {
+			return "", false, ops.Misuse("--password-file has no use with GSSAPI: run kinit, or name a keytab")
+		}
+		return config.GSSAPI, true, nil
+	}
+	wanted = t.wantedMechanism()
 	logsIn = t.User != "" || wanted == config.OAuthBearer
 	switch {
 	case !logsIn && t.file.SASL:
@@ -35,12 +41,17 @@ func (s *Session) mechanism() (wanted string, logsIn bool, err error) {
 	return wanted, logsIn, nil
 }
 
+func (t *target) wantedMechanism() string { return strings.ToUpper(strings.TrimSpace(t.Mechanism)) }
+
 // saslMechanisms returns the SASL mechanisms to try, in order, or none if the session does not authenticate.
 func (s *Session) saslMechanisms() ([]sasl.Mechanism, error) {
 	t := s.target
 	wanted, logsIn, err := s.mechanism()
 	if !logsIn {
 		return nil, err
+	}
+	if wanted == config.GSSAPI {
+		return s.kerberos()
 	}
 	if err := s.findPassword(); err != nil {
 		return nil, err
@@ -70,7 +81,7 @@ func (s *Session) saslMechanisms() ([]sasl.Mechanism, error) {
 // LoginOf returns the mechanism with which the session's clients have logged in as a user. It is empty if
 // they have not, or if that is not known.
 func (s *Session) LoginOf(user string) string {
-	if len(s.candidates) == 0 || s.target.User != user || s.candidates[0].Name() == config.OAuthBearer {
+	if len(s.candidates) == 0 || s.target.User != user || !config.IsPasswordMechanism(s.candidates[0].Name()) {
 		return ""
 	}
 	return s.candidates[0].Name()

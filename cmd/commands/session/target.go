@@ -190,7 +190,7 @@ func (t *target) chooseListener() error {
 	refused := ops.Misuse("the node has no Kafka listener: bind.kafka is off, and there are no [[listeners]]")
 	for _, wanted := range []bool{true, false} {
 		for _, listener := range t.settings.KafkaListeners() {
-			if fits := (len(listener.SASL) > 0) == (t.User != "" || t.Mechanism != ""); fits != wanted {
+			if t.suits(&listener) != wanted {
 				continue
 			}
 			address, err := nodeapi.Dialable("the address of listener "+listener.Name, listener.Bind)

@@ -65,7 +65,7 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	title := "a node could not start:"
 	if wrong == nil {
 		tls := checkTLS(settings)
-		later = slices.Concat(startupProblems(settings), tls.fatal, badIssuerFiles(settings))
+		later = slices.Concat(startupProblems(settings), tls.fatal, badIssuerFiles(settings), badKerberos(settings))
 		if len(later) == 0 {
 			title = "a node would start, but some of its connections would fail:"
 		}

@@ -31,6 +31,8 @@ func closedByDefault(c *config.Config) (notes []string) {
 	note(slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return len(l.SASL) > 0 }),
 		"access.disconnect_revoked", "is on by default: a new password or an expired token closes a user's "+
 			"connections, so move applications to a second user before you change a password")
+	note(c.OffersKerberos(), "kerberos.share_names", "is off by default: a principal is refused if its user "+
+		"has a password, or is a super user who may have a certificate")
 	isLocal := func(bind, cert string) bool { return cert == "" && config.IsLoopback(bind) }
 	note(isLocal(c.Bind.Metrics, c.Admin.TLS.Cert) || isLocal(c.Registry.Bind, c.Registry.TLS.Cert),
 		"admin.hosts", "is empty: if a proxy reaches HTTP on loopback under its own host name, list that name")

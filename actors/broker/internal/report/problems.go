@@ -161,6 +161,12 @@ func (r *Reporter) certificateProblems() (invalid, refused []string) {
 				prefix+"changed certificate files are refused, and the earlier ones stay in use: "+found.Refused)
 		}
 	}
+	if r.Kerberos != nil {
+		if err := r.Kerberos.Refused(); err != nil {
+			refused = append(refused,
+				fmt.Sprintf("node %d: a changed keytab is refused, and the earlier keys stay in use: %v", r.Node, err))
+		}
+	}
 	return invalid, refused
 }
 

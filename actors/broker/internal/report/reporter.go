@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -53,6 +54,7 @@ type Sources struct {
 	Account        *capacity.Account
 	DropAbandoned  func()                                 // frees what clients have left in the account
 	IssuerProblems func() []string                        // nil without a token issuer
+	Kerberos       login.Kerberos                         // nil without a keytab
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 	Schemas        iter.Seq2[string, capacity.Amount]     // the footprint of that registry, or nil
 }

@@ -44,6 +44,12 @@ type credential struct {
 	// With OAUTHBEARER, User and Password are the client's id and secret at TokenURL.
 	TokenURL string   `toml:"token_url"`
 	Scopes   []string `toml:"scopes"`
+
+	// With GSSAPI, User is the principal.
+	Keytab      string `toml:"keytab"`
+	TicketCache string `toml:"ticket_cache"`
+	Krb5Conf    string `toml:"krb5_conf"`
+	ServiceName string `toml:"service_name"`
 }
 
 // The SASL mechanisms of a credential.
@@ -52,6 +58,7 @@ const (
 	scram256        = "SCRAM-SHA-256"
 	scram512        = "SCRAM-SHA-512"
 	bearerMechanism = "OAUTHBEARER"
+	gssapiMechanism = "GSSAPI"
 )
 
 // loadCredential reads one table of a file. Each connection does so, and thus gets the current content.
@@ -98,7 +105,7 @@ func describeTOMLError(err error) string {
 
 // complete checks the table and reads its password file. Relative paths begin at folder.
 func (c *credential) complete(folder string) error {
-	for _, file := range []*string{&c.CA, &c.Cert, &c.Key, &c.PasswordFile} {
+	for _, file := range []*string{&c.CA, &c.Cert, &c.Key, &c.PasswordFile, &c.Keytab, &c.TicketCache, &c.Krb5Conf} {
 		if *file = strings.TrimSpace(*file); *file != "" && !filepath.IsAbs(*file) {
 			*file = filepath.Join(folder, *file)
 		}
@@ -120,7 +127,7 @@ func (c *credential) complete(folder string) error {
 		line, _, _ := bytes.Cut(text, []byte("\n"))
 		c.Password = string(bytes.TrimSuffix(line, []byte("\r")))
 	}
-	mechanisms := []string{plainMechanism, scram256, scram512, bearerMechanism}
+	mechanisms := []string{plainMechanism, scram256, scram512, bearerMechanism, gssapiMechanism}
 	logsIn := c.Mechanism != "" || c.User != "" || c.Password != ""
 	switch {
 	case len(c.Hosts) == 0:
@@ -129,7 +136,11 @@ func (c *credential) complete(folder string) error {
 		return errors.New("key has no use without cert")
 	case logsIn && !slices.Contains(mechanisms, c.Mechanism):
 		return fmt.Errorf("mechanism must be one of %s", strings.Join(mechanisms, ", "))
-	case logsIn && (c.User == "" || c.Password == ""):
+	case c.Mechanism == gssapiMechanism && ((c.Keytab == "") == (c.TicketCache == "") || c.Password != ""):
+		return errors.New("the mechanism GSSAPI needs either keytab or ticket_cache, and takes no password")
+	case c.Mechanism != gssapiMechanism && c.Keytab+c.TicketCache+c.Krb5Conf+c.ServiceName != "":
+		return errors.New("keytab, ticket_cache, krb5_conf and service_name are for the mechanism GSSAPI")
+	case logsIn && c.Mechanism != gssapiMechanism && (c.User == "" || c.Password == ""):
 		return errors.New("a mechanism needs user, and password or password_file")
 	case (c.Mechanism == bearerMechanism) != (c.TokenURL != ""):
 		return errors.New("token_url and the mechanism OAUTHBEARER go together")

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
@@ -19,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient/connection"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/kerberosclient"
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/internal/tlspolicy"
 )
@@ -58,7 +60,9 @@ func (d Dialer) ConnectToSource(mirror image.Mirror) Connections {
 		if err != nil {
 			return endpoint, err
 		}
-		endpoint.SASL = found.mechanism()
+		if endpoint.SASL, err = found.mechanism(); err != nil {
+			return endpoint, err
+		}
 		// The source names its brokers itself, so each address is checked, and not only the seeds.
 		endpoint.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 			if err := found.admits(address); err != nil {
@@ -106,18 +110,23 @@ func (c *credential) tlsSettings(address string) (settings *tls.Config, err erro
 }
 
 // mechanism returns nil if the credential has no SASL login.
-func (c *credential) mechanism() sasl.Mechanism {
+func (c *credential) mechanism() (sasl.Mechanism, error) {
 	switch c.Mechanism {
 	case plainMechanism:
-		return plain.Auth{User: c.User, Pass: c.Password}.AsMechanism()
+		return plain.Auth{User: c.User, Pass: c.Password}.AsMechanism(), nil
 	case scram256:
-		return scram.Auth{User: c.User, Pass: c.Password}.AsSha256Mechanism()
+		return scram.Auth{User: c.User, Pass: c.Password}.AsSha256Mechanism(), nil
 	case scram512:
-		return scram.Auth{User: c.User, Pass: c.Password}.AsSha512Mechanism()
+		return scram.Auth{User: c.User, Pass: c.Password}.AsSha512Mechanism(), nil
 	case bearerMechanism:
-		return oauth.Oauth(c.token)
+		return oauth.Oauth(c.token), nil
+	case gssapiMechanism:
+		return kerberosclient.Mechanism("the mechanism GSSAPI in mirror.credentials_file", kerberosclient.Options{
+			Principal: c.User, Keytab: c.Keytab, Cache: c.TicketCache, Service: c.ServiceName,
+			Config: cmp.Or(c.Krb5Conf, os.Getenv("KRB5_CONFIG")),
+		})
 	}
-	return nil
+	return nil, nil
 }
 
 func (c *credential) token(ctx context.Context) (oauth.Auth, error) {

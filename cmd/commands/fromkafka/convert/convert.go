@@ -41,13 +41,17 @@ type conversion struct {
 	problems         []Finding
 	loginCause       string // It is the property that turns on authentication or ACLs, if any.
 
-	env    *environment  // It is nil if a file is converted.
-	native config.Config // It is what the node's other sources say, and empty if a file is converted.
+	jaas   map[string][]properties.LoginModule // It has the JAAS file that belongs to a converted file.
+	env    *environment                        // It is nil if a file is converted.
+	native config.Config                       // It is what the node's other sources say, and empty if a file is converted.
 }
 
-// File converts a server.properties. check returns the reasons for which a node would refuse the result.
-func File(file *properties.File, check func(config.Config) []string) (Report, error) {
-	c := conversion{file: file, settings: table{}, origins: map[string]string{}}
+// File converts a server.properties. jaas has the sections of the broker's JAAS file, and may be nil. check
+// returns the reasons for which a node would refuse the result.
+func File(
+	file *properties.File, jaas map[string][]properties.LoginModule, check func(config.Config) []string,
+) (Report, error) {
+	c := conversion{file: file, jaas: jaas, settings: table{}, origins: map[string]string{}}
 	c.ToDo, c.NoCounterpart = []Finding{}, []Finding{}
 	known := func(name string) bool { return kafkaconfig.Broker.Lookup(name) != nil }
 	if !slices.ContainsFunc(file.Unused(), known) || len(file.Servers()) > 0 {
@@ -74,6 +78,7 @@ func (c *conversion) convert() []endpoint {
 	endpoints := c.readEndpoints()
 	c.convertSettings(endpoints)
 	c.convertAccess()
+	c.convertKerberos(endpoints)
 	if len(c.problems) == 0 {
 		c.convertQuorum(endpoints)
 		c.convertListeners(endpoints)
@@ -122,6 +127,8 @@ func (c *conversion) listUnused() {
 			one.Text = "Users are stored in the cluster."
 		case strings.HasPrefix(name, "zookeeper."):
 			one.Text = "There is no ZooKeeper."
+		case strings.Contains(name, "sasl.kerberos.") && !strings.HasSuffix(name, rulesProperty):
+			one.Text = "Nodes do not log in to each other with Kerberos."
 		case protective().MatchString(name):
 			one.Text = "This security setting is NOT applied; check that you can do without it."
 			c.ToDo = append(c.ToDo, one)
@@ -137,7 +144,7 @@ func (c *conversion) listUnused() {
 }
 
 // essential matches the settings whose defaults would weaken security, delete records or change the node.
-var essential = lazy.Regexp(`^(access\.|oauth\.|log\.retention_(time|bytes)|node_id)`)
+var essential = lazy.Regexp(`^(access\.|oauth\.|kerberos\.|log\.retention_(time|bytes)|node_id)`)
 
 // validate loads the result as a node would. A refused setting becomes a task, unless it is essential.
 func (c *conversion) validate(check func(config.Config) []string) {

@@ -66,6 +66,10 @@ func applyEnvironment(source *config.Source, root string) ([]string, error) {
 	c.native, _, _ = config.Load(*source) // It may be incomplete by itself. The caller loads the whole.
 	c.readVariables(kafkaVariables(source.Environ))
 	env.jaasFile = c.otherJAASFile(source.Environ)
+	for _, name := range javaOptionVariables {
+		env.javaOptions += config.Variable(source.Environ, name) + " "
+	}
+	env.javaOptions = strings.Join(strings.Fields(env.javaOptions+env.values["opts"]), " ")
 	c.applyImageDefaults()
 	c.chooseDataDir(source)
 	endpoints := c.convert()

@@ -132,18 +132,18 @@ func (c *conversion) convertListeners(endpoints []endpoint) {
 		c.loginCause = "listeners"
 	}
 	c.reportSharedNames()
+	c.reportKerberosNames(endpoints)
 }
 
 // reportSharedNames says that a token no longer acts as the user of its name who logs in otherwise.
 func (c *conversion) reportSharedNames() {
-	const property, text = "sasl.enabled.mechanisms", "Unlike in Kafka, a token is refused if a user with a " +
+	const property, text = mechanismsProperty, "Unlike in Kafka, a token is refused if a user with a " +
 		`password has its name, or a super user who may have a certificate. To allow that, set %s.`
 	var tokens, others bool
 	for _, one := range c.listeners {
 		mechanisms, _ := one["sasl"].([]string) // A listener without SASL has none.
-		offers := slices.Contains(mechanisms, config.OAuthBearer)
-		tokens = tokens || offers
-		others = others || len(mechanisms) > 1 || len(mechanisms) == 1 && !offers || one["tls.ca"] != nil
+		tokens = tokens || slices.Contains(mechanisms, config.OAuthBearer)
+		others = others || slices.ContainsFunc(mechanisms, config.IsPasswordMechanism) || one["tls.ca"] != nil
 	}
 	switch {
 	case !tokens || !others || c.native.Names("oauth."+config.UserPrefixKey):
@@ -175,7 +175,7 @@ func (c *conversion) convertMechanisms(e endpoint) (kept []string) {
 		switch {
 		case one == config.OAuthBearer && !hasIssuer:
 			c.task(property, "OAUTHBEARER was left out of %s: it needs oauth.issuer and oauth.audience.", e.name)
-		case one == config.OAuthBearer, one == config.Plain, one == config.ScramSHA256, one == config.ScramSHA512:
+		case one == config.OAuthBearer, one == config.GSSAPI, config.IsPasswordMechanism(one):
 			kept = append(kept, one)
 		default:
 			c.task(property, "%s is not supported; the clients of %s need another mechanism.", one, e.name)
@@ -184,7 +184,7 @@ func (c *conversion) convertMechanisms(e endpoint) (kept []string) {
 	if len(kept) == 0 {
 		kept = []string{config.ScramSHA512}
 	}
-	if !slices.Equal(kept, []string{config.OAuthBearer}) {
+	if slices.ContainsFunc(kept, config.IsPasswordMechanism) {
 		c.remind(property, "Passwords were not copied. Set CHRONIK_ACCESS_FIRST_USER=NAME:PASSWORD for the "+
 			"first start, and create the other users with chronik-server user set.")
 	}

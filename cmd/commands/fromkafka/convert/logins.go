@@ -21,8 +21,7 @@ func (c *conversion) settleLogins(merged *config.Config, endpoints []endpoint, i
 		return
 	}
 	for _, listener := range merged.Listeners {
-		needsPasswords := len(listener.SASL) > 0 && !slices.Contains(listener.SASL, config.OAuthBearer)
-		if needsPasswords && listener.Users == "" && merged.Access.FirstUser == "" {
+		if listener.NeedsPasswords() && listener.Users == "" && merged.Access.FirstUser == "" {
 			c.env.warn("listeners", "no variable defines a user of %s; create one with chronik-server user set, or "+
 				"set %s at the first start", listener.Name, setFirstUser)
 		}

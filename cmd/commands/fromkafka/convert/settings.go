@@ -40,7 +40,7 @@ func (c *conversion) convertSettings(endpoints []endpoint) {
 		names := propertiesOf(setting)
 		name, text := c.file.Lookup(names...)
 		if strings.HasPrefix(setting.Key, "oauth.") && names != nil {
-			name, text = names[0], c.oauthValue(endpoints, names[0])
+			name, text = names[0], c.sharedValue(endpoints, config.OAuthBearer, names[0])
 		}
 		value, err := parseValue(setting, name, text)
 		switch {
@@ -63,18 +63,24 @@ func (c *conversion) convertSettings(endpoints []endpoint) {
 	}
 }
 
-// oauthValue returns a property on which all OAUTHBEARER listeners have to agree, since they share [oauth].
-func (c *conversion) oauthValue(endpoints []endpoint, name string) string {
+// sharedValue returns a property on which all listeners with a mechanism have to agree, since they share
+// [oauth] or [kerberos].
+func (c *conversion) sharedValue(endpoints []endpoint, mechanism, name string) string {
 	var values []string
-	for _, one := range endpoints {
-		if !one.controller && slices.Contains(one.mechanisms, config.OAuthBearer) {
-			values = append(values, c.file.Get(one.prefix()+"oauthbearer."+name, one.prefix()+name, name))
-		}
+	for _, one := range offering(endpoints, mechanism) {
+		values = append(values, c.file.Get(one.prefix()+strings.ToLower(mechanism)+"."+name, one.prefix()+name, name))
 	}
 	if values = slices.Compact(values); len(values) > 1 {
-		c.refuse(name, "differs between listeners, but all listeners accept the same tokens here")
+		c.refuse(name, "differs between listeners, but all listeners accept the same %s logins here", mechanism)
 	}
 	return cmp.Or(values...)
+}
+
+// offering returns the listeners for clients that have a mechanism.
+func offering(endpoints []endpoint, mechanism string) []endpoint {
+	return slices.DeleteFunc(slices.Clone(endpoints), func(e endpoint) bool {
+		return e.controller || !slices.Contains(e.mechanisms, mechanism)
+	})
 }
 
 // parseValue converts the text of a property to a value of the setting's kind.

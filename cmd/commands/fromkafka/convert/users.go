@@ -30,7 +30,7 @@ var quotedList = lazy.Regexp(`^(".*"|'.*')$`)
 func (c *conversion) convertUsers(e endpoint) string {
 	passwords, takesPasswords := map[string]string{}, false
 	for _, mechanism := range e.mechanisms {
-		takesPasswords = takesPasswords || mechanism != config.OAuthBearer
+		takesPasswords = takesPasswords || config.IsPasswordMechanism(mechanism)
 		property, modules := c.loginModules(e, mechanism)
 		for _, module := range modules {
 			if err := module.Check(); err != nil {
@@ -60,12 +60,13 @@ func (c *conversion) convertUsers(e endpoint) string {
 }
 
 // loginModules returns the JAAS configuration of a mechanism: that of the listener's property, or else of
-// the JAAS file, as in Kafka. For PLAIN, a property without the prefix is the last resort.
+// the JAAS file, as in Kafka. For PLAIN and GSSAPI, a property without the prefix is the last resort.
 func (c *conversion) loginModules(e endpoint, mechanism string) (string, []properties.LoginModule) {
 	property, text := c.file.Lookup(e.prefix() + strings.ToLower(mechanism) + "." + jaasProperty)
 	if text == "" {
-		if modules := c.modulesInFile(e); len(modules) > 0 || mechanism != config.Plain {
-			return "opts", modules
+		modules := c.modulesInFile(e)
+		if len(modules) > 0 || mechanism != config.Plain && mechanism != config.GSSAPI {
+			return c.jaasOrigin(), modules
 		}
 		if property, text = c.lookup(e, jaasProperty); text == "" {
 			return "", nil
@@ -80,6 +81,26 @@ func (c *conversion) loginModules(e endpoint, mechanism string) (string, []prope
 }
 
 func (c *conversion) modulesInFile(e endpoint) []properties.LoginModule {
+	sections := c.jaas
+	if c.env != nil {
+		sections = c.readJAASFile()
+	}
+	if modules := sections[e.name+".kafkaserver"]; modules != nil {
+		return modules
+	}
+	return sections["kafkaserver"]
+}
+
+// jaasOrigin stands for the JAAS file in a finding.
+func (c *conversion) jaasOrigin() string {
+	if c.env == nil {
+		return "--jaas"
+	}
+	return "opts"
+}
+
+// readJAASFile returns the sections of a container's JAAS file, if it has one.
+func (c *conversion) readJAASFile() map[string][]properties.LoginModule {
 	path := cmp.Or(c.env.jaasFile, c.bitnamiFile("kafka_jaas.conf"))
 	if named := jaasFileIn(c.env.values["opts"]); named != "" {
 		c.file.Get("opts")
@@ -92,10 +113,7 @@ func (c *conversion) modulesInFile(e endpoint) []properties.LoginModule {
 	if err := cmp.Or(unreadable, malformed); err != nil {
 		c.task("opts", "The JAAS file %s cannot be used: %v.", path, err)
 	}
-	if modules := sections[e.name+".kafkaserver"]; modules != nil {
-		return modules
-	}
-	return sections["kafkaserver"]
+	return sections
 }
 
 // jaasFileIn returns the JAAS file that some options of Java name, or "".

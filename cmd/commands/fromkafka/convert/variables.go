@@ -32,6 +32,8 @@ type environment struct {
 	implied   []string          // It lists the properties that the image has filled in.
 	jaasFile  string            // It is the JAAS file that a variable other than KAFKA_OPTS names.
 	warnings  []string
+
+	javaOptions string // It has the options of the JVM from all variables, the later one overriding.
 }
 
 var (

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/kerberosclient"
 	"github.com/chronik-go/chronik/internal/lazy"
 	"github.com/chronik-go/chronik/internal/spelling"
 )
@@ -26,11 +27,12 @@ type Client struct {
 	Mechanism, User, Password string
 	DelegationToken           bool                      // User and Password are a token's id and HMAC.
 	OAuth                     *clientcredentials.Config // It is nil unless a provider issues the tokens.
+	Kerberos                  kerberosclient.Options    // User is its principal.
 
 	Ignored []string // These properties have no effect, and none on security.
 }
 
-// loginTuning matches the SASL properties that only set timing, or that apply to Kerberos alone.
+// loginTuning matches the SASL properties that only say when and how a client renews its login.
 var loginTuning = lazy.Regexp(`^sasl\.(kerberos|login\.(refresh|retry|connect|read))\.`)
 
 var serverProperties = []string{"bootstrap.servers", "metadata.broker.list"}
@@ -93,18 +95,30 @@ func (f *File) checkMissingServers() error {
 func (f *File) readLogin(c *Client) error {
 	name, mechanism := f.Lookup("sasl.mechanism", "sasl.mechanisms")
 	c.Mechanism = strings.ToUpper(mechanism)
-	supported := []string{config.Plain, config.ScramSHA256, config.ScramSHA512, config.OAuthBearer}
+	supported := []string{config.Plain, config.ScramSHA256, config.ScramSHA512, config.OAuthBearer, config.GSSAPI}
 	if mechanism != "" && !slices.Contains(supported, c.Mechanism) {
 		return fmt.Errorf("%s %.30q is not supported; use one of %s", name, mechanism,
 			strings.Join(supported, ", "))
 	}
-	options, err := parseJAAS(f.Get("sasl.jaas.config"))
+	class, options, err := parseJAAS(f.Get("sasl.jaas.config"))
 	if err != nil {
 		return fmt.Errorf("sasl.jaas.config %w", err)
 	}
-	if c.Mechanism == config.OAuthBearer {
+	c.Kerberos.Service = f.Get("sasl.kerberos.service.name")
+	hasKeytab := class+f.values["sasl.username"] == "" && f.values["sasl.kerberos.keytab"] != ""
+	if mechanism == "" && (class == KerberosModule || hasKeytab) {
+		c.Mechanism = config.GSSAPI
+	}
+	switch {
+	case c.Mechanism == config.GSSAPI:
+		if err := f.readKerberos(c, class, options); err != nil {
+			return err
+		}
+	case class == KerberosModule:
+		return fmt.Errorf("sasl.jaas.config has %s, which needs the sasl.mechanism GSSAPI", class)
+	case c.Mechanism == config.OAuthBearer:
 		err = f.readOAuth(c, options)
-	} else {
+	default:
 		c.User = cmp.Or(options.Get("username"), f.Get("sasl.username"))
 		c.Password = cmp.Or(options.Get("password"), f.Get("sasl.password"))
 		c.DelegationToken = strings.EqualFold(options.Get("tokenauth"), "true")

@@ -5,19 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/lazy"
 )
 
+// KerberosModule is the class of the login module for GSSAPI.
+const KerberosModule = "Krb5LoginModule"
+
 var (
-	jaasModule = lazy.Regexp(`^[\w.]*?(\w+)\s+(?i:required|requisite|sufficient|optional)\b`)
-	jaasOption = lazy.Regexp(
-		`^\s*([\w.-]+)\s*=\s*(?:"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|([^\s;"']+))`)
-	jaasEscape = lazy.Regexp(`\\(.)`)
-	// jaasComment matches quoted texts too, within which no comment begins.
-	jaasComment = lazy.Regexp(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|//.*|/\*(?s:.*?)\*/`)
-	jaasSection = lazy.Regexp(`^"?([\w.-]+)"?\s*\{\s*`)
+	// jaasToken follows java.io.StreamTokenizer, with which Java and Kafka read JAAS. A single slash begins a
+	// comment too, and the end of a line ends a quoted text. It also takes words that Java refuses, such as 123.
+	jaasToken = lazy.Regexp(`/\*(?s:.*?)(?:\*/|$)|/[^\r\n]*|([{};=])|([^\x00- /{};="']+)|` +
+		`"((?:\\(?s:.)|[^"\\\r\n])*)"?|'((?:\\(?s:.)|[^'\\\r\n])*)'?`)
+	jaasEscape = lazy.Regexp(`\\(?:[0-3][0-7]{2}|[0-7]{1,2}|(?s:.))`)
+	jaasClass  = lazy.Regexp(`^(?:[\w$]+\.)*([\w$]+)$`)
 
 	errJAAS = errors.New(`has to be one login module, like: ScramLoginModule required username="NAME" ` +
 		`password="PASSWORD"; a line that continues ends with a backslash`)
@@ -31,72 +34,100 @@ type LoginModule struct {
 
 // ParseLoginModule reads the value of sasl.jaas.config.
 func ParseLoginModule(text string) (LoginModule, error) {
-	module, rest, err := cutLoginModule(text)
-	if rest != "" {
-		err = errJAAS
+	rest := tokenize(text)
+	module, ok := rest.module()
+	if !ok || len(rest) > 0 {
+		return module, errJAAS
 	}
-	return module, err
+	return module, nil
 }
 
 // ParseJAASFile returns the login modules of each section of a JAAS file, by its name in lower case.
 func ParseJAASFile(text string) (map[string][]LoginModule, error) {
-	text = jaasComment().ReplaceAllStringFunc(text, func(match string) string {
-		if match[0] == '/' {
-			return " "
-		}
-		return match
-	})
 	sections := map[string][]LoginModule{}
-	for text = strings.TrimSpace(text); text != ""; text = strings.TrimLeft(text[1:], "; \t\r\n") {
-		match := jaasSection().FindStringSubmatch(text)
-		if match == nil {
+	for rest := tokenize(text); len(rest) > 0; rest.take(";") {
+		name, isText := rest.take("")
+		if _, opens := rest.take("{"); !isText || !opens {
 			return nil, errors.New("has to consist of sections, such as KafkaServer { ... }")
 		}
-		name := strings.ToLower(match[1])
-		for text = text[len(match[0]):]; !strings.HasPrefix(text, "}"); {
-			module, rest, err := cutLoginModule(text)
-			if err != nil {
-				return nil, fmt.Errorf("the section %s has a malformed login module, or no end", match[1])
+		for _, ends := rest.take("}"); !ends; _, ends = rest.take("}") {
+			module, ok := rest.module()
+			if !ok {
+				return nil, fmt.Errorf("the section %s has a malformed login module, or no end", name)
 			}
-			sections[name], text = append(sections[name], module), rest
+			sections[strings.ToLower(name)] = append(sections[strings.ToLower(name)], module)
 		}
 	}
 	return sections, nil
 }
 
-func cutLoginModule(text string) (module LoginModule, rest string, err error) {
-	match := jaasModule().FindStringSubmatch(text)
-	if match == nil {
-		return module, "", errJAAS
-	}
-	module = LoginModule{Class: match[1], Options: map[string]string{}}
-	for {
-		text = text[len(match[0]):]
-		if match = jaasOption().FindStringSubmatch(text); match == nil {
-			break
+// token is a punctuation mark or, if that is empty, a word or a quoted text.
+type token struct{ mark, text string }
+
+type tokens []token
+
+func tokenize(text string) (all tokens) {
+	for _, match := range jaasToken().FindAllStringSubmatch(text, -1) {
+		if match[0][0] != '/' {
+			all = append(all, token{match[1], match[2] + jaasEscape().ReplaceAllStringFunc(match[3]+match[4], unescape)})
 		}
-		module.Options[match[1]] = jaasEscape().ReplaceAllString(cmp.Or(match[2:]...), "$1")
 	}
-	rest, ended := strings.CutPrefix(strings.TrimSpace(text), ";")
-	if !ended {
-		return module, "", errJAAS
-	}
-	return module, strings.TrimSpace(rest), nil
+	return all
 }
 
-// Check returns an error unless the module is for PLAIN, SCRAM or OAUTHBEARER.
+// unescape knows octal numbers and C's letters, but no \u.
+func unescape(escape string) string {
+	if code, err := strconv.ParseUint(escape[1:], 8, 8); err == nil {
+		return string(rune(code))
+	}
+	if i := strings.Index("abfnrtv", escape[1:]); i >= 0 {
+		return "\a\b\f\n\r\t\v"[i : i+1]
+	}
+	return escape[1:]
+}
+
+// take removes the next token if it has a mark, and returns its text.
+func (t *tokens) take(mark string) (text string, ok bool) {
+	if ok = len(*t) > 0 && (*t)[0].mark == mark; ok {
+		text, *t = (*t)[0].text, (*t)[1:]
+	}
+	return text, ok
+}
+
+// module takes CLASS FLAG NAME=VALUE... and a semicolon.
+func (t *tokens) module() (module LoginModule, ok bool) {
+	class, _ := t.take("")
+	flag, _ := t.take("")
+	match, flags := jaasClass().FindStringSubmatch(class), []string{"required", "requisite", "sufficient", "optional"}
+	if match == nil || !slices.Contains(flags, strings.ToLower(flag)) {
+		return module, false
+	}
+	module = LoginModule{Class: match[1], Options: map[string]string{}}
+	for name, more := t.take(""); more; name, more = t.take("") {
+		_, assigns := t.take("=")
+		if module.Options[name], ok = t.take(""); !ok || !assigns {
+			return module, false
+		}
+	}
+	_, ok = t.take(";")
+	return module, ok
+}
+
+// Check returns an error unless the module is for PLAIN, SCRAM, OAUTHBEARER or GSSAPI.
 func (m LoginModule) Check() error {
-	if !slices.Contains([]string{"PlainLoginModule", "ScramLoginModule", "OAuthBearerLoginModule"}, m.Class) {
+	known := []string{"PlainLoginModule", "ScramLoginModule", "OAuthBearerLoginModule", KerberosModule}
+	if !slices.Contains(known, m.Class) {
 		return fmt.Errorf("has the login module %s, which is not supported", m.Class)
 	}
 	return nil
 }
 
-// parseJAAS returns the options of the login module in a client's sasl.jaas.config, which may be empty.
-func parseJAAS(text string) (*File, error) {
-	options := New(map[string]string{})
+// parseJAAS returns the class and the options of the login module in a client's sasl.jaas.config, which may
+// be empty.
+func parseJAAS(text string) (class string, options *File, err error) {
+	options = New(map[string]string{})
 	if text == "" {
-		return options, nil
+		return "", options, nil
 	}
 	module, err := ParseLoginModule(text)
 	if module.Class != "" {
@@ -105,5 +136,5 @@ func parseJAAS(text string) (*File, error) {
 	for name, value := range module.Options {
 		options.values[strings.ToLower(name)] = value
 	}
-	return options, err
+	return module.Class, options, err
 }

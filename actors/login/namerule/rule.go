@@ -1,4 +1,4 @@
-package certs
+package namerule
 
 import (
 	"errors"
@@ -11,22 +11,25 @@ import (
 	"golang.org/x/text/language"
 )
 
-// rule is one principal mapping rule. The zero value is DEFAULT.
-type rule struct {
+// Rule is a pattern with its replacement. The zero value matches every name and keeps it.
+type Rule struct {
+	LetterCase byte // 'L' or 'U': the case of the result; 0: as it is
+
 	whole       *regexp.Regexp // the pattern, anchored at both ends
 	inside      *regexp.Regexp // the pattern, unanchored
 	atEnd       *regexp.Regexp // captures the text before the last match that reaches the end
 	replacement []replacementPart
-	letterCase  byte // 'L' or 'U': the case of the result; 0: as it is
 }
 
 // replacementPart is a literal text or, if that is empty, a reference to a capture group.
 type replacementPart struct {
 	text  string
 	group int
+	stray bool // The text is the $ of a reference to a group that the pattern lacks.
 }
 
-func newRule(pattern, replacement string) (*rule, error) {
+// New compiles a rule. The error names what is wrong with it, or what Go's patterns lack.
+func New(pattern, replacement string) (*Rule, error) {
 	if strings.Contains(pattern, "&&") {
 		return nil, fmt.Errorf("the pattern %q intersects characters with &&, which is not supported", pattern)
 	}
@@ -54,7 +57,7 @@ func newRule(pattern, replacement string) (*rule, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %q is too complicated", inside)
 	}
-	return &rule{whole: whole, inside: inside, atEnd: atEnd, replacement: parts}, nil
+	return &Rule{whole: whole, inside: inside, atEnd: atEnd, replacement: parts}, nil
 }
 
 // parseReplacement reads text with references such as $1 and ${name}. A backslash takes away the meaning of
@@ -81,7 +84,7 @@ func parseReplacement(text string, pattern *regexp.Regexp) ([]replacementPart, e
 			case groups == 0:
 				return nil, fmt.Errorf("the replacement %q refers to a group, but the pattern has none", text)
 			default:
-				parts = append(parts, replacementPart{text: "$"})
+				parts = append(parts, replacementPart{text: "$", stray: true})
 			}
 		default:
 			name, _, closed := strings.Cut(strings.TrimPrefix(text[i:], "${"), "}")
@@ -108,33 +111,38 @@ func reference(digits string, groups int) (group, length int) {
 	return group, length
 }
 
-// apply returns the mapped name if the rule matches. Like Kafka, it first checks that the pattern matches
+// Apply returns the mapped name if the rule matches. Like Kafka, it first checks that the pattern matches
 // the whole name, and then replaces every match. So .* is replaced twice, the second time for the empty
 // string at the end.
-func (r *rule) apply(name string) (string, bool) {
+func (r *Rule) Apply(name string) (string, bool) {
 	if r.whole == nil {
 		return name, true
 	}
 	if !r.whole.MatchString(name) {
 		return "", false
 	}
+	return inCase(r.substitute(name, -1), r.LetterCase), true
+}
+
+// substitute replaces the first match if limit is 1, and all matches if it is -1.
+func (r *Rule) substitute(name string, limit int) string {
 	var b strings.Builder
 	done, empty := 0, true
-	for _, at := range r.inside.FindAllStringSubmatchIndex(name, -1) {
+	for _, at := range r.inside.FindAllStringSubmatchIndex(name, limit) {
 		b.WriteString(name[done:at[0]])
 		r.replace(&b, name, at)
 		done, empty = at[1], at[0] == at[1]
 	}
 	b.WriteString(name[done:])
-	if done == len(name) && !empty { // package regexp leaves out an empty match right behind another one
+	if limit < 0 && done == len(name) && !empty { // package regexp omits an empty match right behind another
 		if at := r.atEnd.FindStringSubmatchIndex(name); at != nil && at[3] == len(name) {
 			r.replace(&b, name, append([]int{len(name), len(name)}, at[4:]...))
 		}
 	}
-	return r.inCase(b.String()), true
+	return b.String()
 }
 
-func (r *rule) replace(b *strings.Builder, name string, at []int) {
+func (r *Rule) replace(b *strings.Builder, name string, at []int) {
 	for _, one := range r.replacement {
 		if one.text != "" {
 			b.WriteString(one.text)
@@ -145,8 +153,8 @@ func (r *rule) replace(b *strings.Builder, name string, at []int) {
 }
 
 // inCase changes the case by the rules of Unicode, where ß has two letters in upper case.
-func (r *rule) inCase(name string) string {
-	switch r.letterCase {
+func inCase(name string, letterCase byte) string {
+	switch letterCase {
 	case 'L':
 		return cases.Lower(language.English).String(name)
 	case 'U':

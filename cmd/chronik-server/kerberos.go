@@ -1,0 +1,3 @@
+package main
+
+import _ "github.com/chronik-go/chronik/cmd/extensions/kerberos" // It fills the slots for GSSAPI.
