@@ -26,7 +26,7 @@ SIMHOURS ?= 1000
 PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
 SEEDED    := ./tests/seeded/%
 INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/mirrors ./tests/interop/manual ./tests/interop/restarts \
-             ./tests/interop/chaos ./tests/interop/haul
+             ./tests/interop/chaos ./tests/interop/haul ./tests/interop/kerberos
 # `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
 # megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
@@ -152,6 +152,10 @@ mirrors: ## follow a real Apache Kafka and take over from it, while three client
 
 restarts: ## restart the nodes of a cluster 30 times, while five kinds of clients start and run
 	@bash tests/interop/restarts/run.sh
+
+.PHONY: kerberos
+kerberos: ## log in with tickets of a real KDC: the Java client, kcat, the commands and a mirror
+	@bash tests/interop/kerberos/run.sh
 
 chaos-programs: ## run correct programs and eight mistakes in Python, Java and Go under the command chaos
 	@bash tests/interop/chaos/run.sh

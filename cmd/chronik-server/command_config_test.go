@@ -83,7 +83,7 @@ func TestCommandConfigRefusesSecuritySettingsByName(t *testing.T) {
 	line := "topic list -s " + startNode(t, nil).kafka + " -F "
 	for _, property := range []string{
 		"security.protocol=TLS", "security.protocol=SASL_PLAINTEXT", "security.providers=a", "config.providers=file",
-		"sasl.mechanism=GSSAPI", "sasl.client.callback.handler.class=a", "sasl.jaas.config=a.Krb5LoginModule required;",
+		"sasl.mechanism=NTLM", "sasl.client.callback.handler.class=a", "sasl.jaas.config=a.Krb5LoginModule required;",
 		`sasl.jaas.config=PlainLoginModule required password="hush`, `sasl.jaas.config=PlainLoginModule required other="hush";`,
 		"ssl.cipher.suites=a", "ssl.crl.location=a", "ssl.enabled.protocols=TLSv1.1", "ssl.truststore.location=missing",
 		"enable.ssl.certificate.verification=false", "sasl.password=hush\nsecurity.protocol=",

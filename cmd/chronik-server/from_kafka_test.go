@@ -81,9 +81,9 @@ func TestFromKafkaAcceptsTheDefaultOfEveryProperty(t *testing.T) {
 func TestFromKafkaKeepsSecurity(t *testing.T) {
 	dir, ca := t.TempDir(), authority.New(t, "Example")
 	pair := ca.Issue(authority.Wish{Hosts: []string{"b.example"}})
-	text := combinedNode + `listeners=MUTUAL://:9092,CONTROLLER://:9093,KERBEROS://:9094,TOKENS://:9095
+	text := combinedNode + `listeners=MUTUAL://:9092,CONTROLLER://:9093,LEGACY://:9094,TOKENS://:9095
 advertised.listeners=
-listener.security.protocol.map=MUTUAL:SSL,CONTROLLER:PLAINTEXT,KERBEROS:SASL_PLAINTEXT,TOKENS:SASL_SSL
+listener.security.protocol.map=MUTUAL:SSL,CONTROLLER:PLAINTEXT,LEGACY:SASL_PLAINTEXT,TOKENS:SASL_SSL
 inter.broker.listener.name=MUTUAL
 listener.name.tokens.sasl.enabled.mechanisms=OAUTHBEARER,PLAIN
 listener.name.tokens.oauthbearer.sasl.oauthbearer.expected.audience=kafka
@@ -98,6 +98,7 @@ delegation.token.secret.key=hush
 authorizer.class.name=org.example.Plugin
 allow.everyone.if.no.acl.found=true
 ssl.keystore.location=` + dir + "/keys.jks\nssl.truststore.type=PEM\nssl.truststore.location=" + authority.File(t, dir, "ca.pem", ca.PEM())
+	text += "\nlistener.name.legacy.sasl.enabled.mechanisms=DIGEST-MD5"
 	converted(t, text, exitFailed)
 	authority.File(t, dir, "keys.jks.pem", append(pair.Cert, pair.Key...))
 	got, output := converted(t, text, exitOK)
@@ -107,7 +108,7 @@ ssl.keystore.location=` + dir + "/keys.jks\nssl.truststore.type=PEM\nssl.trustst
 	if got.Bind.Kafka != config.Off || !got.Access.ACLs || !got.Admin.RequireLogin || got.PeerTLS.CA == "" || strings.Contains(output, "open_unruled") {
 		t.Errorf("the result is more open than Kafka:\n%s", output)
 	}
-	expect(t, output, "GSSAPI is not supported", "ssl.cipher.suites: This security setting is NOT applied", "CHRONIK_ACCESS_TOKEN_SECRET")
+	expect(t, output, "DIGEST-MD5 is not supported", "ssl.cipher.suites: This security setting is NOT applied", "CHRONIK_ACCESS_TOKEN_SECRET")
 }
 
 func TestFromKafkaNamesWhatItRefuses(t *testing.T) {

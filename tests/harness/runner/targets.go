@@ -43,6 +43,7 @@ var targets = []target{
 		" storage/partitionlog" + clients},
 	{name: "console", paths: "tests/interop/console tests/install.sh"},
 	{name: "mirrors", paths: "tests/interop/mirrors" + clients},
+	{name: "kerberos", paths: "tests/interop/kerberos cmd/extensions/kerberos" + clients},
 	{name: "imports", paths: "tests/interop/imports" + clients},
 	{name: "manual", paths: "tests/interop/manual tests/install.sh docs/start docs/use" +
 		" tests/repo/pages docs/operate/security.md tests/bench/kafka"},
