@@ -38,7 +38,7 @@ type KerberosExchange interface {
 var ErrTryAgain = errors.New("the client has to try again")
 
 // KerberosOpener reads the keytab. taken returns an error for the name of a user who logs in otherwise.
-type KerberosOpener func(k config.Kerberos, taken func(user string) error, log zerolog.Logger) (Kerberos, error)
+type KerberosOpener func(k config.Kerberos, taken func(string) error, log zerolog.Logger) (Kerberos, error)
 
 // KerberosSlot is filled by cmd/extensions/kerberos.
 var KerberosSlot serveronly.Slot[KerberosOpener]

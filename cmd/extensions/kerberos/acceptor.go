@@ -102,7 +102,8 @@ func readServiceKeys(settings *config.Kerberos) (*serviceKeys, error) {
 	}
 	switch all := strings.Join(principals, ", "); {
 	case len(principals) == 0:
-		return nil, fmt.Errorf("%s has no AES key of %s/HOST; see kerberos.service_name", path, settings.ServiceName)
+		return nil, fmt.Errorf("%s has no AES key of %s/HOST; see kerberos.service_name", path,
+			settings.ServiceName)
 	case len(hosts) == 0 && len(slices.Compact(keyHosts)) > 1:
 		return nil, fmt.Errorf("%s has the keys of %s; name the hosts of this node in kerberos.hosts", path, all)
 	case settings.Realm == "" && len(slices.Compact(realms)) > 1:

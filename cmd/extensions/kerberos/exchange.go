@@ -26,7 +26,8 @@ import (
 const (
 	// noSecurityLayer is the only layer that Kafka's protocol has room for (RFC 4752, section 3.3).
 	noSecurityLayer = 1
-	// The checksum of an authenticator has the flags of the context at this offset (RFC 4121, section 4.1.1).
+	// The checksum of an authenticator has the flags of the context at this offset, the lowest byte first (RFC
+	// 4121, section 4.1.1).
 	contextFlagsOffset = 20
 )
 
@@ -96,7 +97,7 @@ func (x *exchange) accept(message []byte) ([]byte, error) {
 		return nil, fmt.Errorf("its clock differs by %s, more than kerberos.clock_skew", skew.Round(time.Second))
 	}
 	// The options of the AP-REQ have this flag too, but anybody on the way can change those.
-	isMutual := binary.LittleEndian.Uint32(proof.Cksum.Checksum[contextFlagsOffset:])&gssapi.ContextFlagMutual != 0
+	isMutual := proof.Cksum.Checksum[contextFlagsOffset]&gssapi.ContextFlagMutual != 0
 	if err := x.replays.add(request.EncryptedAuthenticator.Cipher, x.principal, made, now, isMutual); err != nil {
 		return nil, err
 	}

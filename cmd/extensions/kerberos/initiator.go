@@ -112,7 +112,8 @@ func readKrb5Conf(list string) (settings *krb5conf.Config, err error) {
 
 // isWanted reports whether Principal, which may be empty or lack its realm, names a principal.
 func (i initiator) isWanted(components []string, realm string) bool {
-	return slices.Contains([]string{"", strings.Join(components, "/"), principalName(components, realm)}, i.Principal)
+	spellings := []string{"", strings.Join(components, "/"), principalName(components, realm)}
+	return slices.Contains(spellings, i.Principal)
 }
 
 func (i initiator) fromKeytab(settings *krb5conf.Config) (*client.Client, error) {

@@ -20,8 +20,9 @@ var aesTypes = []int32{
 }
 
 func isAES(key types.EncryptionKey) bool {
-	rank := slices.Index(aesTypes, key.KeyType)
-	return rank >= 0 && len(key.KeyValue) == 32>>(rank/2)
+	const bytesOfAES256, bytesOfAES128 = 32, 16
+	return slices.Contains(aesTypes[:2], key.KeyType) && len(key.KeyValue) == bytesOfAES256 ||
+		slices.Contains(aesTypes[2:], key.KeyType) && len(key.KeyValue) == bytesOfAES128
 }
 
 var errMalformed = errors.New("malformed Kerberos data")
@@ -37,7 +38,9 @@ func safely(work func() error) (err error) {
 }
 
 // readKeytab returns the AES keys of the wanted principals in a file, and those principals in order.
-func readKeytab(path string, wanted func(components []string, realm string) bool) (*keytab.Keytab, []string, error) {
+func readKeytab(
+	path string, wanted func(components []string, realm string) bool,
+) (*keytab.Keytab, []string, error) {
 	file, err := pemfile.ReadRegular(path)
 	if err != nil {
 		return nil, nil, err

@@ -105,7 +105,8 @@ func describeTOMLError(err error) string {
 
 // complete checks the table and reads its password file. Relative paths begin at folder.
 func (c *credential) complete(folder string) error {
-	for _, file := range []*string{&c.CA, &c.Cert, &c.Key, &c.PasswordFile, &c.Keytab, &c.TicketCache, &c.Krb5Conf} {
+	files := []*string{&c.CA, &c.Cert, &c.Key, &c.PasswordFile, &c.Keytab, &c.TicketCache, &c.Krb5Conf}
+	for _, file := range files {
 		if *file = strings.TrimSpace(*file); *file != "" && !filepath.IsAbs(*file) {
 			*file = filepath.Join(folder, *file)
 		}

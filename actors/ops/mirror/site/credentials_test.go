@@ -39,23 +39,38 @@ func TestCredentialsAsPeopleSaveThem(t *testing.T) {
 	authority.File(t, folder, "password.txt", []byte("\ufeffsecret \r\nnote"))
 	found, err := load(t, folder, "\ufeff[Site]\r\nhosts = ['a']\r\nmechanism = ' scram-sha-512'\r\nuser = 'ann '\r\n"+
 		"password_file = 'password.txt'\r\n")
-	if err != nil || found.User != "ann" || found.Password != "secret " || found.mechanism().Name() != scram512 {
-		t.Errorf("got %+v, %v", found, err)
+	if err != nil || found.User != "ann" || found.Password != "secret " {
+		t.Fatalf("got %+v, %v", found, err)
+	}
+	if mechanism, err := found.mechanism(); err != nil || mechanism.Name() != scram512 {
+		t.Errorf("got %v, %v", mechanism, err)
+	}
+}
+
+func TestAnEmbeddedNodeRefusesKerberosByName(t *testing.T) {
+	found, err := load(t, t.TempDir(), "site = {hosts = ['a'], mechanism = 'gssapi', keytab = 'k'}")
+	if err == nil {
+		_, err = found.mechanism()
+	}
+	if !strings.Contains(fmt.Sprint(err), "GSSAPI in mirror.credentials_file needs chronik-server") {
+		t.Errorf("got %v", err)
 	}
 }
 
 func TestMistakesInCredentialsAreNamedWithoutThePassword(t *testing.T) {
 	const login = "[site]\nuser = 'ann'\npassword = 'secret'\n"
 	for text, want := range map[string]string{
-		"[other]\npassword = 'secret'":                           "no table [site]",
-		"[site]\npassword = secret":                              "line 2 is malformed",
-		"[site]\npasword = 'secret'":                             "line 2 has an unknown key",
-		login + "mechanism = 'plain'":                            "hosts is missing",
-		login + "hosts = ['a']":                                  "mechanism must be one of",
-		login + "hosts = ['a']\nmechanism = 'oauthbearer'":       "token_url",
-		login + "hosts = ['10.0.0.*']\nmechanism = 'plain'":      "10.0.0.0/24",
-		"[site]\nhosts = ['a']\npassword_file = 'missing.txt'":   "password_file",
-		"[site]\nhosts = ['a']\nmechanism = 'plain'\nuser = 'a'": "needs user, and password",
+		"[other]\npassword = 'secret'":                              "no table [site]",
+		"[site]\npassword = secret":                                 "line 2 is malformed",
+		"[site]\npasword = 'secret'":                                "line 2 has an unknown key",
+		login + "hosts = ['a']\nmechanism = 'gssapi'\nkeytab = 'k'": "takes no password",
+		login + "hosts = ['a']\nmechanism = 'plain'\nkeytab = 'k'":  "are for the mechanism GSSAPI",
+		login + "mechanism = 'plain'":                               "hosts is missing",
+		login + "hosts = ['a']":                                     "mechanism must be one of",
+		login + "hosts = ['a']\nmechanism = 'oauthbearer'":          "token_url",
+		login + "hosts = ['10.0.0.*']\nmechanism = 'plain'":         "10.0.0.0/24",
+		"[site]\nhosts = ['a']\npassword_file = 'missing.txt'":      "password_file",
+		"[site]\nhosts = ['a']\nmechanism = 'plain'\nuser = 'a'":    "needs user, and password",
 	} {
 		_, err := load(t, t.TempDir(), text)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {

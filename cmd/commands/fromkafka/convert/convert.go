@@ -41,9 +41,11 @@ type conversion struct {
 	problems         []Finding
 	loginCause       string // It is the property that turns on authentication or ACLs, if any.
 
-	jaas   map[string][]properties.LoginModule // It has the JAAS file that belongs to a converted file.
-	env    *environment                        // It is nil if a file is converted.
-	native config.Config                       // It is what the node's other sources say, and empty if a file is converted.
+	// jaas has the sections of the JAAS file that belongs to a converted file.
+	jaas map[string][]properties.LoginModule
+
+	env    *environment  // It is nil if a file is converted.
+	native config.Config // It is what the node's other sources say, and empty if a file is converted.
 }
 
 // File converts a server.properties. jaas has the sections of the broker's JAAS file, and may be nil. check

@@ -57,11 +57,12 @@ func (c *conversion) convertKerberos(all []endpoint) {
 // convertKerberosModule takes the keytab and the service of a listener's login module, and returns its host.
 func (c *conversion) convertKerberosModule(e endpoint) (hosts []string) {
 	property, modules := c.loginModules(e, config.GSSAPI)
-	i := slices.IndexFunc(modules, func(m properties.LoginModule) bool { return m.Class == properties.KerberosModule })
+	isKerberos := func(m properties.LoginModule) bool { return m.Class == properties.KerberosModule }
+	i := slices.IndexFunc(modules, isKerberos)
 	if i < 0 || !strings.EqualFold(modules[i].Options["useKeyTab"], "true") {
 		if c.native.Kerberos.Keytab == "" {
-			c.task(mechanismsProperty, "GSSAPI at %s needs a keytab, and no %s with useKeyTab=true was found. Set %s"+
-				"%s.", e.name, properties.KerberosModule, keytabKey, c.jaasAdvice())
+			c.task(mechanismsProperty, "GSSAPI at %s needs a keytab, and no %s with useKeyTab=true was found. "+
+				"Set %s%s.", e.name, properties.KerberosModule, keytabKey, c.jaasAdvice())
 			c.set(keytabKey, cmp.Or[any](c.settings[keytabKey], defaultKeytab), mechanismsProperty)
 		}
 		return nil
@@ -120,8 +121,8 @@ func (c *conversion) convertRealm() {
 
 // reportKerberosNames says that a principal no longer acts as the user of its name who logs in otherwise.
 func (c *conversion) reportKerberosNames(endpoints []endpoint) {
-	const text = "Unlike in Kafka, a Kerberos principal is refused if a user with a password has its name, or a " +
-		"super user who may have a certificate. To allow that, set %s."
+	const text = "Unlike in Kafka, a Kerberos principal is refused if a user with a password has its name, " +
+		"or a super user who may have a certificate. To allow that, set %s."
 	hasOthers := slices.ContainsFunc(c.listeners, func(one table) bool {
 		mechanisms, _ := one["sasl"].([]string) // A listener without SASL has none.
 		return slices.ContainsFunc(mechanisms, config.IsPasswordMechanism) || one["tls.ca"] != nil

@@ -68,7 +68,8 @@ func (c *conversion) convertSettings(endpoints []endpoint) {
 func (c *conversion) sharedValue(endpoints []endpoint, mechanism, name string) string {
 	var values []string
 	for _, one := range offering(endpoints, mechanism) {
-		values = append(values, c.file.Get(one.prefix()+strings.ToLower(mechanism)+"."+name, one.prefix()+name, name))
+		ofMechanism := one.prefix() + strings.ToLower(mechanism) + "." + name
+		values = append(values, c.file.Get(ofMechanism, one.prefix()+name, name))
 	}
 	if values = slices.Compact(values); len(values) > 1 {
 		c.refuse(name, "differs between listeners, but all listeners accept the same %s logins here", mechanism)

@@ -95,7 +95,9 @@ func (f *File) checkMissingServers() error {
 func (f *File) readLogin(c *Client) error {
 	name, mechanism := f.Lookup("sasl.mechanism", "sasl.mechanisms")
 	c.Mechanism = strings.ToUpper(mechanism)
-	supported := []string{config.Plain, config.ScramSHA256, config.ScramSHA512, config.OAuthBearer, config.GSSAPI}
+	supported := []string{
+		config.Plain, config.ScramSHA256, config.ScramSHA512, config.OAuthBearer, config.GSSAPI,
+	}
 	if mechanism != "" && !slices.Contains(supported, c.Mechanism) {
 		return fmt.Errorf("%s %.30q is not supported; use one of %s", name, mechanism,
 			strings.Join(supported, ", "))

@@ -69,7 +69,8 @@ type tokens []token
 func tokenize(text string) (all tokens) {
 	for _, match := range jaasToken().FindAllStringSubmatch(text, -1) {
 		if match[0][0] != '/' {
-			all = append(all, token{match[1], match[2] + jaasEscape().ReplaceAllStringFunc(match[3]+match[4], unescape)})
+			quoted := jaasEscape().ReplaceAllStringFunc(match[3]+match[4], unescape)
+			all = append(all, token{match[1], match[2] + quoted})
 		}
 	}
 	return all
@@ -98,7 +99,8 @@ func (t *tokens) take(mark string) (text string, ok bool) {
 func (t *tokens) module() (module LoginModule, ok bool) {
 	class, _ := t.take("")
 	flag, _ := t.take("")
-	match, flags := jaasClass().FindStringSubmatch(class), []string{"required", "requisite", "sufficient", "optional"}
+	match := jaasClass().FindStringSubmatch(class)
+	flags := []string{"required", "requisite", "sufficient", "optional"}
 	if match == nil || !slices.Contains(flags, strings.ToLower(flag)) {
 		return module, false
 	}
