@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"regexp/syntax"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/cases"
 	"golang.org/x/text/language"
@@ -17,7 +18,7 @@ type Rule struct {
 
 	whole       *regexp.Regexp // the pattern, anchored at both ends
 	inside      *regexp.Regexp // the pattern, unanchored
-	atEnd       *regexp.Regexp // captures the text before the last match that reaches the end
+	behind      *regexp.Regexp // the pattern, anchored behind the first character
 	replacement []replacementPart
 }
 
@@ -53,11 +54,11 @@ func New(pattern, replacement string) (*Rule, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %q is too complicated", inside)
 	}
-	atEnd, err := regexp.Compile(`\A((?s:.*))(?:` + pattern + `)\z`)
+	behind, err := regexp.Compile(`\A(?s:.)(?:` + pattern + `)`)
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %q is too complicated", inside)
 	}
-	return &Rule{whole: whole, inside: inside, atEnd: atEnd, replacement: parts}, nil
+	return &Rule{whole: whole, inside: inside, behind: behind, replacement: parts}, nil
 }
 
 // parseReplacement reads text with references such as $1 and ${name}. A backslash takes away the meaning of
@@ -127,18 +128,21 @@ func (r *Rule) Apply(name string) (string, bool) {
 // substitute replaces the first match if limit is 1, and all matches if it is -1.
 func (r *Rule) substitute(name string, limit int) string {
 	var b strings.Builder
-	done, empty := 0, true
+	done := 0
 	for _, at := range r.inside.FindAllStringSubmatchIndex(name, limit) {
 		b.WriteString(name[done:at[0]])
 		r.replace(&b, name, at)
-		done, empty = at[1], at[0] == at[1]
-	}
-	b.WriteString(name[done:])
-	if limit < 0 && done == len(name) && !empty { // package regexp omits an empty match right behind another
-		if at := r.atEnd.FindStringSubmatchIndex(name); at != nil && at[3] == len(name) {
-			r.replace(&b, name, append([]int{len(name), len(name)}, at[4:]...))
+		if done = at[1]; limit < 0 && at[0] < at[1] {
+			// Unlike Java, package regexp leaves out an empty match right behind another one.
+			_, size := utf8.DecodeLastRuneInString(name[:done])
+			rest := name[done-size:]
+			if behind := r.behind.FindStringSubmatchIndex(rest); behind != nil && behind[1] == size {
+				behind[0] = size
+				r.replace(&b, rest, behind)
+			}
 		}
 	}
+	b.WriteString(name[done:])
 	return b.String()
 }
 
