@@ -2,6 +2,7 @@ package kerberos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -42,7 +43,7 @@ const krb5Conf = `[libdefaults]
 const kdcRealm = ` %[1]s = {
   database_name = %[2]s/%[1]s.db
   key_stash_file = %[2]s/%[1]s.stash
-  kdc_listen = %[3]s
+  kdc_listen = %[4]s
   kdc_tcp_listen = %[3]s
   default_principal_flags = +preauth
   supported_enctypes = aes256-sha2:normal aes256-cts:normal aes128-sha2:normal aes128-cts:normal
@@ -52,20 +53,29 @@ const kdcRealm = ` %[1]s = {
 func startRealm(t *testing.T) *realm {
 	r, address := &realm{t, t.TempDir()}, freeAddress(t)
 	r.write("krb5.conf", fmt.Sprintf(krb5Conf, address))
-	r.write("kdc.conf", "[logging]\n default = FILE:"+r.path("kdc.log")+"\n[realms]\n"+
-		fmt.Sprintf(kdcRealm, "EXAMPLE.TEST", r.dir, address)+fmt.Sprintf(kdcRealm, "PARTNER.TEST", r.dir, address))
+	// The clients use TCP. The UDP port of the same number is taken, since it is what reserves the address.
+	udp, err := net.ListenPacket("udp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	profile := "[logging]\n default = FILE:" + r.path("kdc.log") + "\n[realms]\n"
 	for _, name := range []string{"EXAMPLE.TEST", "PARTNER.TEST"} {
+		profile += fmt.Sprintf(kdcRealm, name, r.dir, address, udp.LocalAddr())
+		r.write("kdc.conf", profile)
 		r.must("", "kdb5_util", "-r", name, "create", "-s", "-P", "master")
 		r.must("", "kadmin.local", "-r", name, "addprinc", "-pw", "trust", "krbtgt/EXAMPLE.TEST@PARTNER.TEST")
 	}
 	kdc := r.command(t.Context(), "krb5kdc", "-n", "-r", "EXAMPLE.TEST", "-r", "PARTNER.TEST")
-	if err := kdc.Start(); err != nil {
+	if err := errors.Join(udp.Close(), kdc.Start()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = kdc.Wait() }) // The end of the test's context has killed it.
 	await(t, "the KDC", func() bool {
-		socket, err := net.Dial("tcp", address)
-		return err == nil && socket.Close() == nil
+		log := string(r.read("kdc.log"))
+		if strings.Contains(log, "Error setting up network") {
+			t.Fatal(log)
+		}
+		return strings.Contains(log, "commencing operation")
 	})
 	return r
 }
