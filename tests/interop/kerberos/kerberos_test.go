@@ -168,9 +168,10 @@ func TestCommandsAndMirrorsLogIn(t *testing.T) {
 	imported.asRoot("copied", "consume orders --from-beginning -n 1")
 
 	credentials := s.write("mirror.toml", "[kdc]\nhosts = ['localhost']\nmechanism = 'GSSAPI'\nkeytab = 'root.keytab'\nkrb5_conf = 'krb5.conf'")
-	standby := s.startNode("standby", fmt.Sprintf("[mirror]\ncredentials_file = %q", credentials))
-	standby.asRoot("", "mirror add east --credentials kdc --from "+s.server)
-	standby.asRoot("", "mirror status --wait 150s")
+	standby := s.startNode("standby", fmt.Sprintf("[admin]\napi_key = 'the-key-of-the-standby'\n[mirror]\ncredentials_file = %q", credentials))
+	s.kinit("root", "root")
+	s.must("", s.chronik("mirror add east --mechanism GSSAPI -c standby.toml --credentials kdc --from "+s.server)...)
+	s.must("", s.chronik("mirror status --mechanism GSSAPI -c standby.toml --wait 150s")...)
 	standby.asRoot("copied", "consume orders --from-beginning -n 1")
 }
 
