@@ -98,7 +98,8 @@ func (x *exchange) accept(message []byte) ([]byte, error) {
 	}
 	// The options of the AP-REQ have this flag too, but anybody on the way can change those.
 	isMutual := proof.Cksum.Checksum[contextFlagsOffset]&gssapi.ContextFlagMutual != 0
-	if err := x.replays.add(request.EncryptedAuthenticator.Cipher, x.principal, made, now, isMutual); err != nil {
+	err := x.replays.add(request.EncryptedAuthenticator.Cipher, x.principal, made, now, isMutual)
+	if err != nil {
 		return nil, err
 	}
 	if isMutual {
@@ -174,8 +175,8 @@ func (x *exchange) offerLayers([]byte) ([]byte, error) {
 	return token.Marshal()
 }
 
-// finish takes the client's choice of a layer. Like Kafka, it ignores the authorization id that follows, which
-// clients fill in different ways: a client is always the owner of its ticket.
+// finish takes the client's choice of a layer. Like Kafka, it ignores the authorization id that follows,
+// which clients fill in different ways: a client is always the owner of its ticket.
 func (x *exchange) finish(message []byte) ([]byte, error) {
 	var token gssapi.WrapToken
 	if len(message) > gssapi.HdrLen { // Windows and Heimdal rotate the body (RFC 4121, section 4.2.5).
