@@ -138,6 +138,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		return err
 	}
 	r.report.IssuerProblems, r.report.LDAPProblems = r.security.issuerProblems, r.security.directory.Problems
+	r.report.Kerberos = r.security.kerberos
 	common := admin.Access{Env: r.shared.Env, Starting: r.report.IsStarting}
 	common.ProxyHosts = r.options.Config.Admin.ProxyHosts()
 	isNew := r.storage.home.Dir.ClusterID() == ""

@@ -35,6 +35,7 @@ type security struct {
 	metrics      *certs.Metrics
 	oauth        *login.OAuth      // nil without a token issuer
 	directory    *login.Directory  // nil without [ldap]
+	kerberos     login.Kerberos    // nil without a keytab
 	authQueue    *login.Queue      // limits the CPU time of authentication on all listeners
 	http         *tls.Config       // of the HTTP listener; nil: plain HTTP
 	peer         *tls.Config       // of the links between nodes; nil: they are not encrypted
@@ -64,6 +65,9 @@ func (s *security) secure(listeners []*kafkaListener) (err error) {
 		}
 	}
 	if err := s.openOAuth(); err != nil {
+		return err
+	}
+	if s.kerberos, err = login.OpenKerberos(settings, s.kerberosNameTaken, s.options.Log); err != nil {
 		return err
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
@@ -124,6 +128,7 @@ func (s *security) newAuthenticator(listenerName string, mechanisms []string) *l
 		Queue:  s.authQueue,
 
 		Directory:      s.directory,
+		Kerberos:       s.kerberos,
 		Reauthenticate: s.maxSession,
 	})
 }
@@ -149,6 +154,9 @@ func (s *security) close() {
 	}
 	for _, reloader := range s.certMonitors {
 		reloader.Close()
+	}
+	if s.kerberos != nil {
+		s.kerberos.Close()
 	}
 	s.consoleRegistry.Close()
 	s.directory.Close()

@@ -36,6 +36,7 @@ type Config struct {
 	OAuth        OAuth        `toml:"oauth"`
 	Issuers      []OAuth      `toml:"issuers"`
 	LDAP         LDAP         `toml:"ldap"`
+	Kerberos     Kerberos     `toml:"kerberos"`
 	Audit        Audit        `toml:"audit"`
 	Limits       Limits       `toml:"limits"`
 	Storage      Storage      `toml:"storage"`

@@ -62,6 +62,7 @@ var featureKeys = map[string]string{
 	"registry.tls.cert": someFile, "registry.tls.clients": "", "registry.tls.names": "",
 	"ldap.url": someURL, "ldap.user_base": "", "ldap.user_dn": "", "ldap.user_attribute": "",
 	"ldap.user_filter": "", "ldap.group_base": "", "ldap.group_filter": "",
+	"kerberos.realm": "", "kerberos.principal_rules": "", "kerberos.share_names": "",
 }
 
 func settingFeatures(c *config.Config) (features []Feature) {

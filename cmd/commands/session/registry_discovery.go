@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
@@ -173,6 +174,9 @@ func (s *Session) ownRegistry(address string, transport *registryTransport) (*sr
 	switch {
 	case err != nil:
 		return nil, err
+	case mechanism == config.GSSAPI:
+		transport.advice = noKerberosOverHTTP
+		return serde.NewClient(address, transport)
 	case !logsIn:
 		transport.advice = "log in with --user NAME, or with --mechanism OAUTHBEARER and a token as the password"
 		return serde.NewClient(address, transport)
