@@ -64,6 +64,14 @@ func (r *remote) open(local *nodeStorage, fetcher kit.Address) error {
 	view := r.view
 	r.prefix = archive.NewPrefix(opened, func() string { return view.current.Image().ClusterID() },
 		func() bool { return hasRemoteSegments(view.table) })
+	err = r.prefix.UseKeys(archive.KeyOptions{
+		File: settings.AgeKeyFile, AcceptPlain: settings.AgeAcceptPlain, FS: r.options.FS,
+		Copy: dir.Path(archive.KeyringFile(opened)), Node: view.self,
+		MayBegin: func() bool { return view.current.Controller() == view.self && view.policy.State().AllEncrypt() },
+	})
+	if err != nil {
+		return err
+	}
 	r.prefix.RecordOwnershipIn(r.options.FS, dir.Path(ownershipFile))
 	r.prefix.RunAs(view.self, kit.Random.Uint64(), func() bool { return view.current.Controller() >= 0 })
 	r.prefix.SuspendRemovalsWhile(func() bool { return view.suspension(dir).Bucket })

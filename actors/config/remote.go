@@ -15,6 +15,12 @@ func (v validator) remote(r *Remote, dataDir string) {
 	r.fillIn()
 	v.ranges("remote.")
 	v.oneOf("remote.backup_topics", r.BackupTopics, []string{"compacted", "all", "none"})
+	if r.AgeAcceptPlain && r.AgeKeyFile == "" {
+		v.found.add("", "remote.age_accept_plain", "has no use without remote.age_key_file")
+	}
+	if r.URL == "" && r.AgeKeyFile != "" {
+		v.found.add("", "remote.age_key_file", "has no use without remote.url, which names the bucket")
+	}
 	if r.URL == "" {
 		v.withoutService(r, "has no use without remote.url, which names the bucket")
 		return

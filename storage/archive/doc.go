@@ -4,6 +4,8 @@
 //	owners/0000000001                     the first owner of the prefix; each takeover adds an object
 //	owners/0000000002.settled             the restore by that owner is complete
 //	owners/0000000003.claim-<id>          a cluster is about to write that owner
+//	owners/4294967295                     the prefix is encrypted; see encryption.go
+//	age-keyring/...                       see cmd/extensions/agebucket
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.log      record batches
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<kind>-<owner>-<unique>.list           a segment list

@@ -37,6 +37,7 @@ type Prefix struct {
 	owned   atomic.Pointer[Ownership] // as last read, if this cluster was the owner
 	record  ownershipRecord
 	process process
+	keys    encryption
 
 	sighting atomic.Pointer[sighting] // of the heartbeats of another owner
 
@@ -92,6 +93,9 @@ func (p *Prefix) Confirm(ctx context.Context) (Ownership, error) {
 	if err := p.checkProcess(ctx, found.Ownership); err != nil {
 		return Ownership{}, err
 	}
+	if err := p.maintainKeys(ctx, found); err != nil {
+		return Ownership{}, err
+	}
 	return found.Ownership, nil
 }
 
@@ -145,12 +149,20 @@ func (p *Prefix) ReadOwnership(ctx context.Context) (Ownership, error) {
 // findOwner reads the newest owner object, and infers from the rest of the prefix what is lost in owners/.
 func (p *Prefix) findOwner(ctx context.Context) (foundOwner, error) {
 	found, err := p.readOwner(ctx)
+	fenced := found.fenced
+	if err == nil {
+		err = p.checkKeys(ctx, fenced)
+	}
 	if err == nil {
 		found, err = p.infer(ctx, found)
+	}
+	if err == nil && p.keys.bucket != nil {
+		err = p.keys.bucket.CheckPlain(found.Cluster == p.cluster())
 	}
 	if err != nil {
 		return foundOwner{}, err
 	}
+	found.fenced = fenced
 	p.noteOwner(found)
 	p.root.Store(&found.Root)
 	if found.Cluster == p.cluster() {
@@ -166,6 +178,7 @@ func (p *Prefix) readOwner(ctx context.Context) (found foundOwner, err error) {
 		return found, err
 	}
 	found.Owner, found.Settled = newestOwner(objects)
+	found.fenced = slices.ContainsFunc(objects, func(o bucket.Object) bool { return o.Name == fenceName })
 	name := ownerName(found.Owner)
 	at := slices.IndexFunc(objects, func(object bucket.Object) bool { return object.Name == name })
 	if at < 0 {
@@ -216,7 +229,7 @@ func newestOwner(objects []bucket.Object) (newest uint32, settled bool) {
 	for _, object := range objects {
 		name, marks := strings.CutSuffix(object.Name, suffixSettled)
 		number, err := strconv.ParseUint(strings.TrimPrefix(name, folderOwners+"/"), 10, 32)
-		if err == nil && name == ownerName(uint32(number)) {
+		if err == nil && name == ownerName(uint32(number)) && name != fenceName {
 			newest, done[uint32(number)] = max(newest, uint32(number)), done[uint32(number)] || marks
 		}
 	}
@@ -227,8 +240,9 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 const ownerLines = "chronik-owner 1\ncluster %s\nroot %s\n"
 
-func formatOwner(c Ownership) string {
-	lines := fmt.Sprintf(ownerLines, c.Cluster, c.Root)
+func formatOwner(c Ownership) string { return withChecksum(fmt.Sprintf(ownerLines, c.Cluster, c.Root)) }
+
+func withChecksum(lines string) string {
 	return fmt.Sprintf("%scrc32c %08x\n", lines, crc32.Checksum([]byte(lines), castagnoli))
 }
 

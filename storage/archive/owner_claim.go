@@ -26,7 +26,7 @@ const (
 func (p *Prefix) putOwner(ctx context.Context, next Ownership) error {
 	name := ownerName(next.Owner)
 	if p.isFolder() { // It never replaces a file.
-		return putIfAbsent(ctx, p.bucket, name, formatOwner(next))
+		return p.createOwner(ctx, next)
 	}
 	own := name + infixClaim + next.Cluster
 	if err := putIfAbsent(ctx, p.bucket, own, ""); err != nil {
@@ -54,5 +54,19 @@ func (p *Prefix) putOwner(ctx context.Context, next Ownership) error {
 			return err
 		}
 	}
-	return putIfAbsent(ctx, p.bucket, name, formatOwner(next))
+	return p.createOwner(ctx, next)
+}
+
+// createOwner writes an owner object. In an empty prefix the keyring and its fence come first, so that no
+// node finds an owner and takes the prefix for a plain one.
+func (p *Prefix) createOwner(ctx context.Context, next Ownership) error {
+	if p.keys.bucket != nil && next.Owner == 1 {
+		if err := p.keys.bucket.Create(ctx); err != nil {
+			return err
+		}
+		if err := p.putFence(ctx); err != nil {
+			return err
+		}
+	}
+	return putIfAbsent(ctx, p.bucket, ownerName(next.Owner), formatOwner(next))
 }

@@ -30,6 +30,7 @@ type foundOwner struct {
 	intact   bool // The owner object is as it was written.
 	damaged  bool // The owner object is there, and cannot be used.
 	unmarked bool // The owner is settled, and its .settled object is missing.
+	fenced   bool // The prefix has the fence of an encrypted bucket.
 }
 
 // IdentifyBackupsBy sets the function that returns the id of the cluster that wrote a backup, or "" if the

@@ -93,7 +93,7 @@ func (l SegmentList) read(ctx context.Context, b bucket.Bucket, folder string) (
 
 func (l SegmentList) readObject(ctx context.Context, b bucket.Bucket, folder string) (SegmentList, error) {
 	data, err := b.Read(ctx, l.Name(folder), maxListBytes)
-	if err == nil && !l.decode(string(data)) {
+	if err == nil && !l.decode(string(data)) || errors.Is(err, partitionlog.ErrChanged) {
 		err = fmt.Errorf("%s in %s %w", l.Name(folder), b, errDamagedList)
 	}
 	return l, err

@@ -56,7 +56,10 @@ type Object struct {
 type Body struct {
 	io.ReaderAt
 	Bytes int64
-	MD5   [md5.Size]byte
+	// MD5 may be left zero if the reader is in memory. Put then computes the one of what it sends.
+	MD5 [md5.Size]byte
+	// Overhead is how many of the bytes encryption has added. They do not count against the limit of Put.
+	Overhead int64
 }
 
 // BodyOf returns the body that consists of data, which it does not copy.
@@ -129,6 +132,8 @@ const (
 	// maxObjectBytes bounds an object, which is uploaded in one request. Multipart upload was rejected: the
 	// remains of an interrupted one cost money and appear in no listing.
 	maxObjectBytes = 256 << 20
+	// maxStoredBytes leaves room for Body.Overhead.
+	maxStoredBytes = maxObjectBytes + 1<<20
 	// maxListed bounds the memory of a listing to about a gigabyte; a longer one is an error.
 	maxListed = 5_000_000
 )

@@ -6,6 +6,7 @@ import (
 	"crypto/md5"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 )
@@ -33,8 +34,14 @@ func (c checked) Put(ctx context.Context, name string, body Body) error {
 	switch {
 	case !validName(name):
 		return c.failed("put", name, errName)
-	case body.Bytes < 0 || body.Bytes > maxObjectBytes:
-		return c.failed("put", name, errLarge(body.Bytes, maxObjectBytes))
+	case body.Bytes < 0 || body.Bytes-body.Overhead > maxObjectBytes:
+		return c.failed("put", name, errLarge(body.Bytes-body.Overhead, maxObjectBytes))
+	case body.MD5 == [md5.Size]byte{}:
+		sum := md5.New()
+		if _, err := io.Copy(sum, io.NewSectionReader(body, 0, body.Bytes)); err != nil {
+			return c.failed("put", name, err)
+		}
+		sum.Sum(body.MD5[:0])
 	}
 	attempts, err := c.store.put(ctx, name, body)
 	if attempts > 1 && errors.Is(err, ErrExists) { // An attempt that seemed to fail may have stored the object.

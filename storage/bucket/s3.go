@@ -98,12 +98,12 @@ func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, e
 			data = make([]byte, info.Size)
 			_, err = io.ReadFull(content, data)
 		} else {
-			data, err = io.ReadAll(io.LimitReader(content, min(limit, maxObjectBytes)+1))
+			data, err = io.ReadAll(io.LimitReader(content, min(limit, maxStoredBytes)+1))
 		}
 		if err == nil && len(data) == 0 {
 			return s.confirmEmpty(ctx, name)
 		}
-		if most := min(limit, maxObjectBytes); info.Size < 0 && int64(len(data)) > most {
+		if most := min(limit, maxStoredBytes); info.Size < 0 && int64(len(data)) > most {
 			return permanentError{fmt.Errorf("the object has more than the limit of %d bytes", most)}
 		}
 		return err

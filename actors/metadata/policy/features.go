@@ -51,7 +51,7 @@ const openListenerLine = "bind.kafka = 'HOST:PORT'"
 // featureKeys lists the settings that are features unless they have their defaults. The value, if there is
 // one, stands for a secret or a path.
 var featureKeys = map[string]string{
-	keyBucket: "", "remote.encryption": "", "remote.kms_key_id": "",
+	keyBucket: "", "remote.encryption": "", "remote.kms_key_id": "", keyAgeKeyFile: someFile,
 	"access.token_secret": someSecret, "admin.api_key": someSecret,
 	"admin.tls.cert": someFile, "admin.tls.clients": "", "admin.tls.names": "",
 	"registry.tls.cert": someFile, "registry.tls.clients": "", "registry.tls.names": "",
@@ -271,6 +271,14 @@ func (p *Policy) OwnsBucket(except int32) bool {
 		}
 	}
 	return false
+}
+
+const keyAgeKeyFile = "remote.age_key_file"
+
+// AllEncrypt reports whether every node has a key file for the bucket, so that none writes plain objects.
+func (s *State) AllEncrypt() bool {
+	lacks := func(d Declaration) bool { return !d.has(Feature{Key: keyAgeKeyFile, Value: someFile}) }
+	return s.IsStored() && s.Policy.count(lacks) == 0
 }
 
 // ReachesBucket reports whether some node has reached the bucket. Otherwise a new node is no worse than they.

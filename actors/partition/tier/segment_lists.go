@@ -140,6 +140,9 @@ func (s *partitionCleanup) diverges(ctx context.Context, object archive.SegmentO
 		if errors.Is(err, bucket.ErrMissing) {
 			return false, nil
 		}
+		if errors.Is(err, partitionlog.ErrChanged) {
+			break
+		}
 		if err != nil || bytes.Equal(local, remote) {
 			return false, err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -54,9 +55,8 @@ func SalvageOptions(ctx context.Context, fs vfs.FS, settings *config.Config) sal
 	}
 }
 
-func listBucket(
-	ctx context.Context, fs vfs.FS, settings *config.Config, of partitionlog.Origin,
-) ([]partitionlog.RemoteSegment, error) {
+// OpenPrefix returns the bucket of a node for a command, which owns nothing in it.
+func OpenPrefix(fs vfs.FS, settings *config.Config) (*archive.Prefix, error) {
 	remote := &settings.Remote
 	if remote.URL == "" {
 		return nil, errors.New("remote.url is not set")
@@ -64,12 +64,27 @@ func listBucket(
 	opened, err := bucket.Open(bucket.Options{
 		URL: remote.URL, Endpoint: remote.Endpoint, Region: remote.Region, AccessKey: remote.AccessKey,
 		SecretKey: remote.SecretKey, CA: remote.CA, Role: remote.Role, FS: fs, Addressing: remote.Addressing,
+		Encryption: remote.Encryption, KMSKeyID: remote.KMSKeyID,
 	})
 	if err != nil {
 		return nil, err
 	}
-	defer opened.Rest()
 	prefix := archive.NewPrefix(opened, func() string { return "" }, func() bool { return true })
+	return prefix, prefix.UseKeys(archive.KeyOptions{
+		File: remote.AgeKeyFile, FS: fs, Copy: filepath.Join(settings.DataDir, archive.KeyringFile(opened)),
+		ReadOnlyCopy: true,
+	})
+}
+
+func listBucket(
+	ctx context.Context, fs vfs.FS, settings *config.Config, of partitionlog.Origin,
+) ([]partitionlog.RemoteSegment, error) {
+	prefix, err := OpenPrefix(fs, settings)
+	if err != nil {
+		return nil, err
+	}
+	opened := prefix.Bucket()
+	defer opened.Rest()
 	ownership, err := prefix.ReadOwnership(ctx)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package chunks
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -111,7 +112,9 @@ func (l *Leader) upload(ctx context.Context, name func(root string) string, data
 	if err != nil {
 		return err
 	}
-	err = l.prefix.Bucket().Put(ctx, name(root), bucket.BodyOf(data))
+	// The MD5 is left to Put, since an encrypted bucket has no use for that of the plain bytes.
+	body := bucket.Body{ReaderAt: bytes.NewReader(data), Bytes: int64(len(data))}
+	err = l.prefix.Bucket().Put(ctx, name(root), body)
 	if errors.Is(err, bucket.ErrExists) {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // The backup that a restore has begun with is stored twice next to the backups, so that either object may be
@@ -34,7 +35,7 @@ func (r *restore) readChoice(ctx context.Context) (string, error) {
 		}
 		if object.Name == r.choicePrefix()+".txt" && object.Bytes <= maxChoiceBytes {
 			text, err := b.Read(ctx, object.Name, maxChoiceBytes)
-			if err != nil {
+			if err != nil && !errors.Is(err, partitionlog.ErrChanged) {
 				return "", err
 			}
 			choice = strings.TrimSpace(string(text))

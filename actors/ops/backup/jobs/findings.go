@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // What verifications have found is stored in the bucket, where every node and every later cluster reads it:
@@ -149,7 +150,7 @@ func (s *Store) loadFindings(ctx context.Context, into *findings, all []stored) 
 			continue
 		}
 		data, err := s.prefix.Bucket().Read(ctx, object.Name, maxFindingsBytes)
-		if err != nil && !errors.Is(err, bucket.ErrArchived) {
+		if err != nil && !errors.Is(err, bucket.ErrArchived) && !errors.Is(err, partitionlog.ErrChanged) {
 			return err
 		}
 		if into.decode(data) {

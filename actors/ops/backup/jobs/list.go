@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // List summarizes all backups in the bucket, including those of other clusters.
@@ -101,6 +102,9 @@ func (n *Node) Probe(ctx context.Context, known State) (State, error) {
 	}
 	if sample := state.Newest.sample; sample != "" {
 		err = n.Store.prefix.Bucket().ReadAt(ctx, sample, make([]byte, 1), 0)
+	}
+	if errors.Is(err, partitionlog.ErrChanged) { // The bucket works, and damage is left to verifications.
+		err = nil
 	}
 	return state, err
 }

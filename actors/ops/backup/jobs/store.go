@@ -162,7 +162,10 @@ func objectOf(ownership archive.Ownership, name manifest.Name) string {
 func (s *Store) read(ctx context.Context, object string) (m *manifest.Manifest, err error) {
 	for range 2 {
 		var data []byte
-		if data, err = s.prefix.Bucket().Read(ctx, object, manifest.MaxBytes); err != nil {
+		data, err = s.prefix.Bucket().Read(ctx, object, manifest.MaxBytes)
+		if errors.Is(err, partitionlog.ErrChanged) {
+			return nil, fmt.Errorf("backup %s %w: %w", path.Base(object), manifest.ErrDamaged, err)
+		} else if err != nil {
 			return nil, err
 		}
 		if m, err = manifest.Decode(data); err == nil {
@@ -274,7 +277,9 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 	}
 	header := make([]byte, manifest.HeaderBytes)
 	err := s.confirmMissing(ctx, one, s.prefix.Bucket().ReadAt(ctx, one.Name, header, 0))
-	if err != nil && !errors.Is(err, bucket.ErrMissing) { // another node may have removed it
+	if errors.Is(err, bucket.ErrMissing) || errors.Is(err, partitionlog.ErrChanged) {
+		return time.Time{}, nil // Another node may have removed it.
+	} else if err != nil {
 		return time.Time{}, err
 	}
 	when, is := manifest.TimeOf(header)

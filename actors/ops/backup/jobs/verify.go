@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // AllBytes is the budget of a verification that reads every object whole.
@@ -224,7 +225,7 @@ func (c *check) run(ctx context.Context, b bucket.Bucket) error {
 	}
 	err := b.ReadAt(ctx, object, make([]byte, 1), max(0, c.source.Bytes-1))
 	gone := errors.Is(err, bucket.ErrMissing) || errors.Is(err, bucket.ErrShort)
-	if gone || errors.Is(err, bucket.ErrArchived) {
+	if gone || errors.Is(err, bucket.ErrArchived) || errors.Is(err, partitionlog.ErrChanged) {
 		return fmt.Errorf("%s %w: %w", c.source.Name, chunks.ErrUnusable, err)
 	}
 	return err
