@@ -121,6 +121,15 @@ mirror-seeds: ## simulate two clusters that mirror each other, switch and go bac
 space-seeds: ## simulate unequal disks that fill, fail, and are added and replaced, with 1,000 seeds
 	@$(RUNNER) test space-seeds $(LOW_PRIORITY) -run '^TestSpaceSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
 
+ENCRYPTED := ./storage/bucket ./actors/partition/tier ./cmd/commands/backup ./tests/seeded/restore ./tests/process/tiered
+.PHONY: encrypted bench-encryption
+encrypted: ## run the tests of buckets, tiered storage, backups and restores with an encrypted bucket
+	@keys=$$(mktemp -d); trap 'rm -r "$$keys"' EXIT; go run ./cmd/chronik-server encryption new-key "$$keys/key"; \
+	  CHRONIKTEST_AGE_KEY_FILE=$$keys/key $(RUNNER) test encrypted -p 1 -parallel 4 -timeout 40m -- $(call among,$(ENCRYPTED))
+
+bench-encryption: ## measure what encryption adds to a backup and a restore; three minutes
+	go test -vet=off -run '^$$' -bench Encryption -benchtime 1x ./tests/seeded/restore $(BENCH)
+
 mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
 	@GOGC=400 CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests $(LOW_PRIORITY) -- $(call among,./examples/mistakes)
 

@@ -43,6 +43,20 @@ func open(t *testing.T, options Options) Bucket {
 	return b
 }
 
+// Wrap is set while the suites run with encryption.
+var Wrap func(Bucket) (Bucket, error)
+
+// openWrapped is open for the tests that hold for an encrypted bucket too.
+func openWrapped(t *testing.T, options Options) Bucket {
+	t.Helper()
+	if Wrap == nil {
+		return open(t, options)
+	}
+	b, err := Wrap(open(t, options))
+	must(t, err)
+	return b
+}
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -68,7 +82,7 @@ func equal(t *testing.T, got any, err error, want string) {
 
 func TestWhatIsPutIsRead(t *testing.T) {
 	eachKind(t, func(t *testing.T, options Options) {
-		b, ctx := open(t, options), t.Context()
+		b, ctx := openWrapped(t, options), t.Context()
 		data := bytes.Repeat([]byte("0123456789abc"), 200_000)
 		for name, data := range map[string][]byte{"a/b+c %41/ü.log": data, "empty": nil} {
 			must(t, b.Put(ctx, name, BodyOf(data)))
@@ -93,7 +107,7 @@ func TestWhatIsPutIsRead(t *testing.T) {
 
 func TestWhatIsMissingIsToldApart(t *testing.T) {
 	eachKind(t, func(t *testing.T, options Options) {
-		b, ctx := open(t, options), t.Context()
+		b, ctx := openWrapped(t, options), t.Context()
 		_, err := b.Read(ctx, "a/b", 10)
 		for _, err := range []error{err, b.ReadAt(ctx, "a/b", make([]byte, 1), 0)} {
 			if !errors.Is(err, ErrMissing) {
@@ -106,7 +120,7 @@ func TestWhatIsMissingIsToldApart(t *testing.T) {
 
 func TestOneOfManyWritersWins(t *testing.T) {
 	eachKind(t, func(t *testing.T, options Options) {
-		b, ctx := open(t, options), t.Context()
+		b, ctx := openWrapped(t, options), t.Context()
 		for round := range 20 {
 			name := fmt.Sprint("owners/", round)
 			var writers sync.WaitGroup
@@ -131,7 +145,7 @@ func TestOneOfManyWritersWins(t *testing.T) {
 
 func TestABadBodyLeavesNothing(t *testing.T) {
 	eachKind(t, func(t *testing.T, options Options) {
-		b, ctx := open(t, options), t.Context()
+		b, ctx := openWrapped(t, options), t.Context()
 		changed, short, large := BodyOf([]byte("data")), BodyOf([]byte("data")), BodyOf(nil)
 		changed.MD5[0]++
 		short.Bytes++
@@ -146,7 +160,7 @@ func TestABadBodyLeavesNothing(t *testing.T) {
 
 func TestListings(t *testing.T) {
 	eachKind(t, func(t *testing.T, options Options) {
-		b, ctx := open(t, options), t.Context()
+		b, ctx := openWrapped(t, options), t.Context()
 		for _, name := range []string{"t/a/1", "t/a/2", "t/a/x/3", "t/a-b/4", "t/file", "tt/5", "top"} {
 			must(t, b.Put(ctx, name, BodyOf([]byte(name))))
 		}
@@ -170,7 +184,7 @@ func TestListings(t *testing.T) {
 
 func TestNamesStayBelowThePrefix(t *testing.T) {
 	eachKind(t, func(t *testing.T, options Options) {
-		b, ctx := open(t, options), t.Context()
+		b, ctx := openWrapped(t, options), t.Context()
 		for _, name := range []string{"", ".", "../x", "a/../b", "/a", "a//b", "a/"} {
 			_, err := b.Read(ctx, name, 1)
 			for _, err := range []error{err, b.Put(ctx, name, BodyOf(nil)), b.Remove(ctx, name), b.ReadAt(ctx, name, nil, 0)} {
@@ -188,7 +202,7 @@ func TestAnEndedContextIsNoEmptyListing(t *testing.T) {
 	eachKind(t, func(t *testing.T, options Options) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if _, err := open(t, options).List(ctx, ""); !errors.Is(err, context.Canceled) {
+		if _, err := openWrapped(t, options).List(ctx, ""); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v", err)
 		}
 	})

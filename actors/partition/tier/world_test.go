@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 const (
@@ -66,6 +67,7 @@ func (w *world) configure(n *testcluster.Node) {
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 1<<20, 4<<20
 	c.Groups.OffsetsPartitions, c.Log.RetentionCheckInterval = 1, 5*time.Second
 	c.Remote.URL, c.Remote.Grace, c.Remote.Lag, c.Remote.BackupInterval = "/bucket", grace, lag, config.Unlimited
+	c.Remote.AgeKeyFile = encrypted.KeyFile()
 	n.Inject = func(op vfs.Op) error {
 		if trouble := w.trouble.Load(); trouble != nil && strings.HasPrefix(op.Name, "/bucket") {
 			return (*trouble)(op)
@@ -184,7 +186,7 @@ func (w *world) objects() (names []string) {
 func (w *world) bucket() bucket.Bucket {
 	b, err := bucket.Open(bucket.Options{URL: "/bucket", FS: w.Disk})
 	must(w.t, err)
-	return b
+	return encrypted.View(b)
 }
 
 // pass lets virtual time go by.

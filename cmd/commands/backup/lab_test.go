@@ -27,6 +27,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 const apiKey = "the-key-of-these-tests"
@@ -57,8 +58,12 @@ func start(t *testing.T, bucket string, nodes int, more ...func(*config.Config))
 		s.Log.RetentionCheckInterval = 50 * time.Millisecond
 		s.Bind.Metrics, s.Admin.APIKey = fmt.Sprintf("node-%d:10001", s.NodeID), apiKey
 		s.Access.ACLs, s.Access.SuperUsers = true, "User:ANONYMOUS"
+		s.Remote.AgeKeyFile = encrypted.KeyFile()
 		for _, change := range more {
 			change(s)
+		}
+		if s.Remote.URL == "" {
+			s.Remote.AgeKeyFile = ""
 		}
 	}))
 	c.client = c.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()))

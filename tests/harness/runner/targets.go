@@ -35,6 +35,8 @@ const clients = " tests/install.sh tests/interop/install.sh tests/interop/go tes
 var targets = []target{
 	{name: "plain", byPackage: true, paths: "."},
 	{name: "processes", byPackage: true, paths: "."},
+	{name: "encrypted", byPackage: true, paths: "storage/bucket actors/partition/tier cmd/commands/backup" +
+		" tests/seeded/restore tests/process/tiered"},
 	{name: "restarts", paths: "tests/interop/restarts tests/interop/schemas" + clients},
 	{name: "chaos-programs", paths: "tests/interop/chaos tests/interop/haul/testdata tests/interop/schemas" +
 		" examples/chaos" + clients},

@@ -21,6 +21,7 @@ import (
 
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/load"
 	"github.com/chronik-go/chronik/tests/harness/node"
@@ -65,6 +66,9 @@ func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 		URL: s.url(), Endpoint: "http://" + weed.address, AccessKey: accessKey, SecretKey: weed.secret,
 	})
 	must(t, err)
+	if s.bucket = encrypted.View(s.bucket); encrypted.KeyFile() != "" {
+		options.Env = append(options.Env, "CHRONIK_REMOTE_AGE_KEY_FILE="+encrypted.KeyFile())
+	}
 	var endpoints []string // made first, so that they end after the nodes
 	for id := range int32(options.Nodes) {
 		endpoints = append(endpoints, s.proxy.endpoint(t, id+1))

@@ -51,6 +51,7 @@ type measurement struct {
 	b         *testing.B
 	ctx       context.Context
 	folder    string
+	keyFile   string
 	uploaded  atomic.Int64 // It counts all bytes that are written to the bucket.
 	cluster   *cluster
 	noise     *rand.ChaCha8
@@ -85,7 +86,7 @@ func (m *measurement) startCluster() {
 		return nil
 	})
 	m.cluster = newCluster(m.ctx, 1, func() vfs.FS { return counting }, func(s *config.Config) {
-		s.DataDir, s.Remote.URL = m.b.TempDir(), m.folder
+		s.DataDir, s.Remote.URL, s.Remote.AgeKeyFile = m.b.TempDir(), m.folder, m.keyFile
 		s.Log.CompactionCheckInterval, s.Log.CompactionRate = time.Second, 1<<30
 	})
 	m.cluster.start()

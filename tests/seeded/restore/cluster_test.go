@@ -20,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 )
 
@@ -53,8 +54,10 @@ func newCluster(ctx context.Context, nodes int, disk func() vfs.FS, configure fu
 		s.Bind.Metrics, s.Storage = n.Hostname+":10001", config.Default().Storage
 		s.Groups.OffsetsPartitions, s.Transactions.StatePartitions = 1, 1
 		s.Admin.APIKey, s.Access.ACLs, s.Access.SuperUsers = apiKey, true, "User:ANONYMOUS"
-		s.Remote.BackupInterval = config.Unlimited
-		configure(s)
+		s.Remote.BackupInterval, s.Remote.AgeKeyFile = config.Unlimited, encrypted.KeyFile()
+		if configure(s); s.Remote.URL == "" {
+			s.Remote.AgeKeyFile = ""
+		}
 		n.FS, n.Timeout, n.Log = disk(), patience, n.Log.Output(os.Stdout)
 		if !*showLogs {
 			n.Log = zerolog.Nop()
