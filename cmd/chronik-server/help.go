@@ -14,7 +14,7 @@ var helpSections = []struct{ title, commands string }{
 	{"Applications", "group queue transaction client"},
 	{"Access", "user acl role quota cert"},
 	{"Cluster", "cluster disk storage recover kubernetes"},
-	{"Copies of data", "backup restore mirror import"},
+	{"Copies of data", "backup restore encryption mirror import"},
 	{"Test and debug", "chaos ping bench debug tree fault"},
 	{"This program", "profile completion version help"},
 }

@@ -92,6 +92,11 @@ var examples = map[string][]string{
 		"kubernetes scale 5",
 	},
 	"backup": {"backup list", "backup verify"},
+	"encryption": {
+		"encryption new-key /etc/chronik/bucket.key",
+		"encryption show --config /etc/chronik/chronik.toml",
+		"encryption retire-key 5f0c2a9be1d47c38",
+	},
 	"restore": {
 		"restore --from /mnt/backups/production --dry-run",
 		"restore --topic orders --as orders-before",

@@ -32,6 +32,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/completion"
 	"github.com/chronik-go/chronik/cmd/commands/dev"
 	"github.com/chronik-go/chronik/cmd/commands/disk"
+	"github.com/chronik-go/chronik/cmd/commands/encryption"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
@@ -99,6 +100,7 @@ type commandLine struct {
 	Mirror     mirrors.Command    `cmd:"" help:"Follow another cluster as its standby, take over from it, and go back."`
 	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
 	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
+	Encryption encryption.Command `cmd:"" help:"Create, show, add and retire the keys of an encrypted bucket."`
 	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`
 	Storage    storageCommand     `cmd:"" help:"Scrub the data of running nodes, or work on the data directory of a stopped node."`
 	Tree       cluster.Tree       `cmd:"" help:"Show the live tree of actors of a node."`

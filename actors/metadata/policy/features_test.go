@@ -20,7 +20,8 @@ var (
 	secured  = listener(withSASL + ", " + withTLS)
 	both     = secured.With(file{"bind.kafka": "node:9092"})
 	featured = settingfiles.AllFeatures("http://private", "/private/keys", "/private/cert", "/private/key",
-		"/private/ca").With(file{"admin.api_key": "private-key", "access.token_secret": "private-token-secret"})
+		"/private/ca").With(file{"admin.api_key": "private-key", "access.token_secret": "private-token-secret",
+		keyAgeKeyFile: "/private/age"})
 )
 
 func listener(fields string) file {
@@ -30,6 +31,7 @@ func listener(fields string) file {
 func TestANodeWithoutAFeatureIsRefusedOrExcluded(t *testing.T) {
 	deviations := map[string][]file{
 		"admin.api_key": {{"admin.api_key": ""}}, "access.token_secret": {{"access.token_secret": ""}},
+		keyAgeKeyFile: {{keyAgeKeyFile: ""}},
 	}
 	_, required := settingfiles.OfClusterScope(t)
 	for _, feature := range required {

@@ -31,6 +31,7 @@ func (c *cluster) roll(lines file, between func(*State)) {
 
 func TestEachFeatureIsChangedAndRevertedNodeByNode(t *testing.T) {
 	changes := map[string][]file{"admin.api_key": {{"admin.api_key": ""}}, "access.token_secret": {{"access.token_secret": ""}}}
+	changes[keyAgeKeyFile] = []file{{keyAgeKeyFile: ""}}
 	for _, port := range []string{AdminPort, RegistryPort} {
 		without := file{}
 		for _, key := range []string{"cert", "key", "ca", "clients", "names"} {

@@ -106,7 +106,7 @@ var features = []Feature{
 	{"oauth.issuer", "issuer", "another", nil},
 	{"remote.url", "s3://records/a", "s3://records/b", []string{
 		"remote.encryption", "remote.kms_key_id", "remote.endpoint", "remote.region", "remote.access_key",
-		"remote.secret_key",
+		"remote.secret_key", "remote.age_key_file",
 	}},
 	{"remote.encryption", "sse-kms", "sse-s3", []string{"remote.kms_key_id"}},
 	{"remote.kms_key_id", "first", "second", nil},

@@ -29,6 +29,7 @@ func read(t *testing.T, name string) string {
 var storing = []string{
 	"storage", "raftactor", "actors/metadata", "actors/partition", "actors/coordinator",
 	"actors/ops/backup/manifest", "actors/ops/backup/chunks", "cmd/commands/offline", "cmd/commands/imports",
+	"cmd/extensions/agebucket",
 }
 
 var (
