@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // startClone starts a node on a copy of the disk, in a network of its own and with the same bucket.
@@ -73,7 +74,7 @@ func TestTheOriginalTakesBackTheSegmentsThatItsCloneHasAbandoned(t *testing.T) {
 		used := w.segmentObjects()
 		w.startClone(disk).write(30)
 		pass(grace / 2)
-		ownership, err := archive.NewPrefix(w.bucket(), func() string { return "" }, nil).ReadOwnership(w.t.Context())
+		ownership, err := encrypted.Prefix(w.bucket(), func() string { return "" }).ReadOwnership(w.t.Context())
 		must(w.t, err)
 		orphans, err := archive.Orphans(w.t.Context(), w.bucket(), ownership, func([16]byte) bool { return true })
 		must(w.t, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // restartOn starts the node on another disk, or with nil on the same, and returns a copy of the disk that it
@@ -45,7 +46,7 @@ func (w *world) segmentObjects() []string {
 
 func (w *world) wantOrphans(want []string) {
 	w.t.Helper()
-	ownership, err := archive.NewPrefix(w.bucket(), func() string { return "" }, nil).ReadOwnership(w.t.Context())
+	ownership, err := encrypted.Prefix(w.bucket(), func() string { return "" }).ReadOwnership(w.t.Context())
 	must(w.t, err)
 	orphans, err := archive.Orphans(w.t.Context(), w.bucket(), ownership, func([16]byte) bool { return true })
 	must(w.t, err)
@@ -108,11 +109,11 @@ func TestANodeThatGetsItsNewerCopyBackUsesNoOrphans(t *testing.T) {
 func TestANodeOnACopyFromBeforeItsRestoreKeepsTheAdoptedSegments(t *testing.T) {
 	tiered(t, func(w *world) {
 		ctx, b, known := w.t.Context(), w.bucket(), w.objects()
-		first, err := archive.NewPrefix(b, func() string { return "" }, nil).ReadOwnership(ctx)
+		first, err := encrypted.Prefix(b, func() string { return "" }).ReadOwnership(ctx)
 		must(w.t, err)
 		var ownership archive.Ownership
 		for _, cluster := range []string{"lost", first.Cluster} {
-			prefix := archive.NewPrefix(b, func() string { return cluster }, nil)
+			prefix := encrypted.Prefix(b, func() string { return cluster })
 			ownership, err = prefix.TakeOver(ctx)
 			must(w.t, err)
 			must(w.t, prefix.Settle(ctx, ownership))

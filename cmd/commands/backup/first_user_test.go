@@ -2,7 +2,6 @@ package backup
 
 import (
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // setPassword gives a user a password for SCRAM-SHA-256, or none, and removes that for SCRAM-SHA-512.
@@ -65,7 +65,7 @@ func TestARestoreDoesNotReviveTheFirstUser(t *testing.T) {
 				if old.Kill(); c.earlierRelease {
 					m.FirstUser = ""
 					data, err := manifest.Encode(m)
-					old.must(err, os.WriteFile(path, data, 0o600))
+					old.must(err, encrypted.WriteFile(old.bucket, path, data))
 				}
 				next := start(t, old.bucket, 1, withLogins(c.firstHere))
 				if c.setHere != "" {

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,13 +14,14 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/access"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // newManifest writes a backup, and returns its content and its file.
 func (c *cluster) newManifest() (*manifest.Manifest, string) {
 	c.t.Helper()
 	path := c.files("/backups/" + c.backup().Name)[0]
-	data, err := os.ReadFile(path)
+	data, err := encrypted.ReadFile(c.bucket, path)
 	c.must(err)
 	m, err := manifest.Decode(data)
 	c.must(err)
@@ -47,7 +47,7 @@ func TestTheSettingsOfTheClusterComeBack(t *testing.T) {
 			}
 		}
 		data, err := manifest.Encode(m)
-		old.must(err, os.WriteFile(path, data, 0o600))
+		old.must(err, encrypted.WriteFile(old.bucket, path, data))
 
 		next := start(t, old.bucket, 1, func(s *config.Config) { s.Access.ACLs, s.Access.SuperUsers = false, "" })
 		plan := result[jobs.Report](next, &Restore{From: old.bucket, DryRun: true})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 const compacted = "cleanup.policy=compact"
@@ -52,7 +53,10 @@ func (c *cluster) flip(path string) {
 
 func (c *cluster) bucketHas(text string) bool {
 	return slices.ContainsFunc(c.files("/records/"), func(path string) bool {
-		data, err := os.ReadFile(path)
+		data, err := encrypted.ReadFile(c.bucket, path)
+		if err != nil { // The file is not the cluster's.
+			data, err = os.ReadFile(path)
+		}
 		c.must(err)
 		return bytes.Contains(data, []byte(text))
 	})
@@ -195,7 +199,7 @@ func TestADeletedKeyLeavesTheBucketWithTheLastBackupThatHasIt(t *testing.T) {
 func TestARestoreGoesOnWithoutAnObjectOnlyWhenItIsToldTo(t *testing.T) {
 	for name, harm := range map[string]func(c *cluster, path string){
 		"is missing":            func(c *cluster, path string) { c.must(os.Remove(path)) },
-		"has 9 bytes instead":   func(c *cluster, path string) { c.must(os.Truncate(path, 9)) },
+		"has 9 bytes instead":   func(c *cluster, path string) { c.must(encrypted.WriteFile(c.bucket, path, make([]byte, 9))) },
 		"its checksum is wrong": (*cluster).flip,
 	} {
 		t.Run(name, func(t *testing.T) {

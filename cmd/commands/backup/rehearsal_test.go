@@ -2,7 +2,6 @@ package backup
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // running returns a cluster with a backup of ten records in a tiered and in an ordinary topic.
@@ -61,7 +61,7 @@ func TestOneCommandAcceptsWhatABackupOfAnEarlierReleaseLacks(t *testing.T) {
 		path := old.files("/backups/" + old.backup().Name)[0]
 		old.Kill()
 		old.hide(old.files("/owner-1/"))
-		data, err := os.ReadFile(path)
+		data, err := encrypted.ReadFile(old.bucket, path)
 		old.must(err)
 		m, err := manifest.Decode(data)
 		old.must(err)
@@ -69,7 +69,7 @@ func TestOneCommandAcceptsWhatABackupOfAnEarlierReleaseLacks(t *testing.T) {
 			m.Settings[i].Origin = "default"
 		}
 		data, err = manifest.Encode(m)
-		old.must(err, os.WriteFile(path, data, 0o600))
+		old.must(err, encrypted.WriteFile(old.bucket, path, data))
 
 		next := start(t, old.bucket, 1)
 		next.fails(&Restore{From: old.bucket, Yes: true}, "come back empty: plain. To accept that, run: "+

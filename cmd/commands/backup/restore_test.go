@@ -24,6 +24,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/topics"
 	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/internal/finished"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // withLogins gives a single node a second listener, where users log in.
@@ -497,7 +498,7 @@ func TestWhatDoesNotAnswerIsCarriedOver(t *testing.T) {
 		c.backup()
 		c.Kill(2)
 		written := c.backup()
-		data, err := os.ReadFile(c.files(written.Name)[0])
+		data, err := encrypted.ReadFile(c.bucket, c.files(written.Name)[0])
 		c.must(err)
 		m, err := manifest.Decode(data)
 		c.must(err)

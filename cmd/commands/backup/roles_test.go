@@ -3,7 +3,6 @@ package backup
 import (
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/access"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 func TestMembersAndUnusableACLsComeBack(t *testing.T) {
@@ -26,7 +26,7 @@ func TestMembersAndUnusableACLsComeBack(t *testing.T) {
 
 		// Only an older version could have stored these ACLs.
 		path := old.files("/backups/1-00000001")[0]
-		data, err := os.ReadFile(path)
+		data, err := encrypted.ReadFile(old.bucket, path)
 		old.must(err)
 		m, err := manifest.Decode(data)
 		old.must(err)
@@ -37,7 +37,7 @@ func TestMembersAndUnusableACLsComeBack(t *testing.T) {
 			})
 		}
 		data, err = manifest.Encode(m)
-		old.must(err, os.WriteFile(path, data, 0o600))
+		old.must(err, encrypted.WriteFile(old.bucket, path, data))
 
 		next := start(t, old.bucket, 1)
 		says(t, strings.Join(next.restore().Notes, " "), "match no client", "user:eve", "app.example")

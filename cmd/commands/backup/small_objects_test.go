@@ -15,12 +15,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // smallObjects has a pattern for each kind of object that holds no records.
 var smallObjects = []string{
 	`^/owners/\d+$`, `^/owners/\d+\.settled$`, `/backups/\d+-\d+$`, `/backups/\d+-choice\.txt$`,
 	`/backups/\d+-choice-`, `/backups/\d+-report\.json$`, `\.list$`, `/verifications/`, `/nodes/`,
+}
+
+func init() {
+	if encrypted.KeyFile() != "" {
+		smallObjects = append(smallObjects, `^/age-keyring/`)
+	}
 }
 
 var harms = map[string]func(c *cluster, path string){

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 func (c *cluster) listed() *jobs.Listing {
@@ -166,6 +167,9 @@ func TestVerificationsThatCannotBeFinishedBackOff(t *testing.T) {
 }
 
 func TestScheduledVerificationsReadAllObjectsInTurn(t *testing.T) {
+	if encrypted.KeyFile() != "" {
+		t.Skip("the look at the last byte of a small encrypted chunk finds its damage before its turn")
+	}
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 3, func(s *config.Config) { s.Remote.VerifyInterval, s.Remote.VerifyBytes = 15*time.Second, 1 })
 		c.create("state", 3, compacted)

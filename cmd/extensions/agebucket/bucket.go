@@ -79,7 +79,7 @@ func (b *Bucket) Put(ctx context.Context, name string, body bucket.Body) error {
 			"nodes have remote.age_key_file", b)
 	}
 	s := &sealer{plain: body}
-	if s.header, s.payload, err = ring.newHeader(name, body.Bytes); err != nil {
+	if s.payload, err = ring.newHeader(name, body.Bytes); err != nil {
 		return b.failed("put", name, err)
 	}
 	size, buffer := storedSize(body.Bytes), new([]byte)
@@ -95,7 +95,6 @@ func (b *Bucket) Put(ctx context.Context, name string, body bucket.Body) error {
 		return err // A request that was given up may still read the buffer.
 	}
 	buffers.Put(buffer)
-	b.headers.put(name, s.payload)
 	return nil
 }
 
@@ -204,7 +203,10 @@ func (b *Bucket) readRange(ctx context.Context, ring *keyring, name string, into
 		return b.failed("read", name, fmt.Errorf("%w: it has %d bytes", bucket.ErrShort, p.size))
 	}
 	first, end := offset/chunkBytes, chunksOf(offset+int64(len(into)))
-	from := headerBytes + first*sealedBytes
+	from, header := headerBytes+first*sealedBytes, []byte(nil)
+	if first == 0 { // Whoever reads all of an object has to notice damage of a header that is cached.
+		from, header = 0, p.header
+	}
 	buffer := takeBuffer(min(headerBytes+end*sealedBytes, storedSize(p.size)) - from)
 	defer buffers.Put(buffer)
 	if err := b.Bucket.ReadAt(ctx, name, *buffer, from); errors.Is(err, bucket.ErrShort) {
@@ -212,7 +214,11 @@ func (b *Bucket) readRange(ctx context.Context, ring *keyring, name string, into
 	} else if err != nil {
 		return err
 	}
-	return b.failed("read", name, p.open(into, *buffer, first, offset%chunkBytes))
+	sealed, isIntact := bytes.CutPrefix(*buffer, header)
+	if !isIntact {
+		return b.failed("read", name, errChanged)
+	}
+	return b.failed("read", name, p.open(into, sealed, first, offset%chunkBytes))
 }
 
 // List implements bucket.Bucket. The sizes are those of the plain content.

@@ -110,8 +110,9 @@ func (e *envelope) Unwrap(stanzas []*age.Stanza) (_ []byte, err error) {
 
 // payload seals and opens the chunks of one object.
 type payload struct {
-	aead cipher.AEAD
-	size int64 // of the plain content
+	header []byte
+	aead   cipher.AEAD
+	size   int64 // of the plain content
 }
 
 func (e *envelope) payload(header []byte) (payload, error) {
@@ -121,21 +122,20 @@ func (e *envelope) payload(header []byte) (payload, error) {
 		return payload{}, err
 	}
 	aead, err := chacha20poly1305.New(key)
-	return payload{aead, e.size}, err
+	return payload{bytes.Clone(header[:headerBytes]), aead, e.size}, err
 }
 
 // newHeader begins an object with a new file key.
-func (r *keyring) newHeader(name string, size int64) (header []byte, _ payload, err error) {
+func (r *keyring) newHeader(name string, size int64) (payload, error) {
 	var out bytes.Buffer
 	e := &envelope{ring: r, name: name, size: size}
 	if _, err := age.Encrypt(&out, e); err != nil {
-		return nil, payload{}, err
+		return payload{}, err
 	}
 	if out.Len() != headerBytes {
 		panic(fmt.Sprintf("BUG: got a header of %d bytes, want %d", out.Len(), headerBytes))
 	}
-	p, err := e.payload(out.Bytes())
-	return out.Bytes(), p, err
+	return e.payload(out.Bytes())
 }
 
 // openHeader authenticates the start of an object. Errors: errChanged and errIdentity.

@@ -86,8 +86,9 @@ func TestEveryChangeOfAnObjectIsDamage(t *testing.T) {
 		changes = append(changes, string(flipped))
 	}
 	for _, changed := range changes {
+		s.replace(backup, intact)
+		n.has(backup, "secret") // The header is cached now.
 		s.replace(backup, changed)
-		n.encrypted().headers.forget(backup)
 		n.rejects(backup)
 	}
 }
@@ -142,8 +143,8 @@ func FuzzStoredBytes(f *testing.F) {
 		f.Fatal(err)
 	}
 	ring, _ := c.parse()
-	header, _, _ := ring.newHeader("a", 1)
-	f.Add(header)
+	p, _ := ring.newHeader("a", 1)
+	f.Add(p.header)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if _, err := ring.openHeader("b", data); err == nil {
 			t.Error("a header is accepted")

@@ -17,9 +17,8 @@ var errSource = errors.New("what is to be stored does not match its checksum")
 // ReadAt seals each chunk once more, and thereby needs the memory of only one.
 type sealer struct {
 	payload
-	header []byte
-	plain  bucket.Body
-	tags   [][tagBytes]byte // of the first pass
+	plain bucket.Body
+	tags  [][tagBytes]byte // of the first pass
 
 	mu     sync.Mutex
 	number int64 // of the chunk in sealed

@@ -1,7 +1,10 @@
 package encrypted
 
 import (
+	"context"
+	"errors"
 	"os"
+	"strings"
 
 	"github.com/chronik-go/chronik/cmd/extensions/agebucket"
 	"github.com/chronik-go/chronik/storage/archive"
@@ -21,4 +24,35 @@ func View(b bucket.Bucket) bucket.Bucket {
 		panic(err)
 	}
 	return view
+}
+
+// Prefix is archive.NewPrefix for a bucket from View.
+func Prefix(b bucket.Bucket, cluster func() string) *archive.Prefix {
+	if view, is := b.(*agebucket.Bucket); is {
+		b = view.Bucket
+	}
+	prefix := archive.NewPrefix(b, cluster, nil)
+	if err := prefix.UseKeys(archive.KeyOptions{File: KeyFile()}); err != nil {
+		panic(err)
+	}
+	return prefix
+}
+
+// ReadFile returns the plain content of the object that a file below the folder of a bucket is.
+func ReadFile(folder, path string) ([]byte, error) {
+	b, err := bucket.Open(bucket.Options{URL: folder})
+	if err != nil {
+		return nil, err
+	}
+	return View(b).Read(context.Background(), strings.TrimPrefix(path, folder+"/"), 1<<30)
+}
+
+// WriteFile replaces such an object with what a node would store for data.
+func WriteFile(folder, path string, data []byte) error {
+	b, err := bucket.Open(bucket.Options{URL: folder})
+	if err != nil {
+		return err
+	}
+	ctx, name := context.Background(), strings.TrimPrefix(path, folder+"/")
+	return errors.Join(b.Remove(ctx, name), View(b).Put(ctx, name, bucket.BodyOf(data)))
 }

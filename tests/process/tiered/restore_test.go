@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/topics"
@@ -80,7 +81,7 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 // removeOrphans removes the objects that the restore has not adopted. There must be some.
 func (s *site) removeOrphans() {
 	s.t.Helper()
-	claim, err := archive.NewPrefix(s.bucket, func() string { return "" }, nil).ReadOwnership(bounded(s.t))
+	claim, err := encrypted.Prefix(s.bucket, func() string { return "" }).ReadOwnership(bounded(s.t))
 	must(s.t, err)
 	orphans, err := archive.Orphans(bounded(s.t), s.bucket, claim, func([16]byte) bool { return true })
 	if err != nil || len(orphans) == 0 {
