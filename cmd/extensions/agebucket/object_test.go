@@ -154,3 +154,15 @@ func FuzzStoredBytes(f *testing.F) {
 		}
 	})
 }
+
+// The bucket has a plain object, one from before the retirement of a key, and one from after it.
+func TestABucketOfFormat1IsRead(t *testing.T) {
+	s := newSite(t)
+	stored, err := bucket.Open(bucket.Options{URL: "testdata/format-1/bucket"})
+	s.must(err)
+	n := &node{site: s, Prefix: archive.NewPrefix(stored, func() string { return cluster }, nil)}
+	s.must(n.UseKeys(archive.KeyOptions{File: "testdata/format-1/key"}))
+	for _, name := range []string{"plain", "before", "after"} {
+		n.has(cluster+"/"+name, "the object "+name)
+	}
+}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/topics"
@@ -66,8 +67,13 @@ func (s *site) segments(name string) (segments []stored) {
 // replace overwrites the objects of a segment behind the back of the cluster.
 func (s *site) replace(name string, log, index []byte) {
 	s.t.Helper()
-	must(s.t, weed.overwrite(bounded(s.t), s.prefix+"/"+name+archive.SuffixLog, log))
-	must(s.t, weed.overwrite(bounded(s.t), s.prefix+"/"+name+archive.SuffixIndex, index))
+	for object, data := range map[string][]byte{name + archive.SuffixLog: log, name + archive.SuffixIndex: index} {
+		if ctx := bounded(s.t); encrypted.KeyFile() == "" {
+			must(s.t, weed.overwrite(ctx, s.prefix+"/"+object, data))
+		} else {
+			must(s.t, errors.Join(s.bucket.Remove(ctx, object), s.bucket.Put(ctx, object, bucket.BodyOf(data))))
+		}
+	}
 }
 
 // forget starts the only node again, without what it has read from the bucket.

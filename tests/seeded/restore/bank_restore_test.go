@@ -1,6 +1,8 @@
 package restore
 
 import (
+	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -12,7 +14,8 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/storage/archive"
-	"github.com/chronik-go/chronik/storage/vfs"
+	objectstore "github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // savedBackup is a backup whose command has succeeded.
@@ -122,13 +125,16 @@ func (s *site) runRestore(command *backup.Restore, saved savedBackup) *jobs.Repo
 func (b *bank) uploadedEntries() map[*entry]int64 {
 	uploaded := map[*entry]int64{}
 	objects := (&bucket{files: b.bucket}).objects(segmentFolder)
+	raw, err := objectstore.Open(objectstore.Options{URL: "/", FS: b.bucket})
+	must(err)
+	view := encrypted.View(raw)
 	for _, name := range objects {
 		stem, isLog := strings.CutSuffix(name, string(archive.SuffixLog))
 		if !isLog || !slices.Contains(objects, stem+string(archive.SuffixIndex)) {
 			continue
 		}
-		batches, err := vfs.ReadFile(b.bucket, name, 1<<30)
-		if vfs.IsNotExist(err) { // A running cluster may remove an object at any time.
+		batches, err := view.Read(context.Background(), name[1:], 1<<30)
+		if errors.Is(err, objectstore.ErrMissing) { // A running cluster may remove an object at any time.
 			continue
 		}
 		segment, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{},
