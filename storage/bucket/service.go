@@ -42,7 +42,7 @@ func readWhole(content io.Reader, size, limit int64) ([]byte, error) {
 		_, err := io.ReadFull(content, data)
 		return data, err
 	}
-	most := min(limit, maxObjectBytes)
+	most := min(limit, maxStoredBytes)
 	data, err := io.ReadAll(io.LimitReader(content, most+1))
 	if int64(len(data)) > most {
 		return nil, permanentError{fmt.Errorf("the object has more than the limit of %d bytes", most)}

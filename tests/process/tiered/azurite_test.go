@@ -7,6 +7,7 @@ import (
 	_ "github.com/chronik-go/chronik/cmd/extensions/azure" // The tests look into the bucket too.
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/tests/harness/azurite"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // service is the server that has the bucket of a test.
@@ -43,7 +44,7 @@ func needService(t testing.TB) service {
 // overwrite replaces an object behind the back of the nodes.
 func (s *site) overwrite(name string, data []byte) {
 	s.t.Helper()
-	if !azurite.Wanted() {
+	if !azurite.Wanted() && encrypted.KeyFile() == "" {
 		must(s.t, weed.overwrite(bounded(s.t), s.prefix+"/"+name, data))
 		return
 	}
