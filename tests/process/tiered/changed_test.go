@@ -21,7 +21,6 @@ import (
 
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
-	"github.com/chronik-go/chronik/tests/harness/encrypted"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/topics"
