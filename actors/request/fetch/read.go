@@ -188,7 +188,7 @@ func (i *item) checkOffset(l limits, leadership *partition.Leadership, view *par
 	if i.readReplica != nil || i.isAtEnd {
 		return nil
 	}
-	i.behind = view.Behind(i.offset, i.visibleEnd(l))
+	i.behind = !i.isWithheld && view.Behind(i.offset, i.visibleEnd(l))
 	return view
 }
 
