@@ -190,4 +190,7 @@ func (a *Actor) addChanged(w *pendingFetch) {
 	for _, e := range changed {
 		w.woken, w.items = append(w.woken, len(w.items)), append(w.items, r.item(e))
 	}
+	if len(changed) > 0 {
+		w.limitToTenants(a.env.FetchAccount(a.client))
+	}
 }

@@ -42,3 +42,14 @@ func TestAFetchWaitsForWithheldRecordsOfAnOlderSegment(t *testing.T) {
 		}
 	})
 }
+
+func TestRecordsOfIdlePartitionsAreWithheld(t *testing.T) {
+	inScene(t, 1, tenants.Tenant{ConsumeRate: recordBytes}, func(s *scene) {
+		consumer := s.indebted(12)
+		time.Sleep(7 * time.Second)
+		s.must(s.produce(s.producer(), "a-1", 1, time.Minute))
+		if waited := took(func() { s.consume(consumer, 1) }); waited < 30*time.Second {
+			s.t.Fatalf("got the record after %v, want it to wait for the tenant", waited)
+		}
+	})
+}
