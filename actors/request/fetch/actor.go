@@ -336,7 +336,7 @@ func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
 		a.catchUp.isOwedTurn = false
 	}
 	a.logReadErrors(w.items)
-	r := response{header: w.header, committed: w.limits.committed, items: w.items}
+	r := response{header: w.header, throttle: w.throttle(), committed: w.limits.committed, items: w.items}
 	if s := w.scope.session; s != nil {
 		r.sessionID = s.id
 		r.items = s.changed(w.items, w.scope.epoch, w.scope.full)

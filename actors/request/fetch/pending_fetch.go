@@ -90,6 +90,17 @@ func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
 	}
 }
 
+// throttle returns the throttle time of the response. One millisecond tells a client that its records are
+// withheld and not lost. With the real time it would pause for its other topics too.
+func (w *pendingFetch) throttle() (millis int32) {
+	for i := range w.items {
+		if one := &w.items[i]; one.isWithheld && one.offset < one.visibleEnd(w.limits) {
+			return 1
+		}
+	}
+	return 0
+}
+
 // readPartitions reads all partitions and reports whether the fetch can complete.
 func (w *pendingFetch) readPartitions(bounds limits, readTime time.Duration) bool {
 	w.bytes, w.urgent = readAll(w.items, bounds, readTime)

@@ -22,6 +22,7 @@ import (
 type response struct {
 	header    protocol.Header
 	code      protocol.Code
+	throttle  int32 // in milliseconds
 	sessionID int32
 	committed bool
 	items     []item
@@ -36,7 +37,7 @@ func (r *response) encode() Frame {
 	e := encoder{version: r.header.Version, flexible: r.header.Version >= flexibleFrom}
 	e.buf = make([]byte, 4, r.estimate())
 	e.buf = protocol.AppendResponseHeader(e.buf, r.header, e.flexible)
-	e.int32(0) // throttle time
+	e.int32(r.throttle)
 	if e.version >= 7 {
 		e.int16(int16(r.code))
 		e.int32(r.sessionID)

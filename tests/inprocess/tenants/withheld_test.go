@@ -53,3 +53,12 @@ func TestRecordsOfIdlePartitionsAreWithheld(t *testing.T) {
 		}
 	})
 }
+
+func TestAResponseSaysThatRecordsAreWithheld(t *testing.T) {
+	inScene(t, 1, tenants.Tenant{ConsumeRate: recordBytes}, func(s *scene) {
+		s.indebted(1)
+		if got := s.fetchWithheld("a-1").Throttle; got != time.Millisecond {
+			s.t.Fatalf("got the throttle time %v, want the shortest", got)
+		}
+	})
+}
