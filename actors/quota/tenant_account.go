@@ -43,15 +43,15 @@ func (a *TenantAccount) IsNeeded() bool { return a != nil && len(a.tenants.read(
 
 // Produce charges the bytes of a request, and reports whether it may be served.
 func (a *TenantAccount) Produce(topic string, bytes int) (isAdmitted bool) {
-	wait, _ := a.charge(topic, quotas.ProducerByteRate, 0)
+	wait, share := a.charge(topic, quotas.ProducerByteRate, 0)
 	if isAdmitted = wait <= maxNewcomerDebt || a.isRegular.Load(); isAdmitted {
 		wait, _ = a.charge(topic, quotas.ProducerByteRate, int64(bytes))
 	}
+	if isAdmitted && share > 0 { // A topic without a limit must not open the way to one that has it.
+		a.isRegular.Store(true)
+	}
 	if wait == 0 {
 		return isAdmitted
-	}
-	if isAdmitted {
-		a.isRegular.Store(true)
 	}
 	next := &tenantDebt{topic, a.tenants.manager.time() + wait}
 	if old := a.debt.Load(); old == nil || old.until < next.until {

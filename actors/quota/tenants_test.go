@@ -26,3 +26,21 @@ func TestTrafficOfOtherNodesIsChargedOverItsOwnTime(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyANewProducerIsRefusedForTheDebtOfItsTenant(t *testing.T) {
+	const rate = 1000
+	now := time.Unix(0, 0)
+	manager := New(func() *quotas.Set { return nil }, Options{Now: func() time.Time { return now }})
+	set := tenants.Set{{Name: "a", Prefix: "a", ProduceRate: rate}}
+	all := NewTenants(manager, func() tenants.Set { return set })
+	modest, greedy, newcomer := all.Account(), all.Account(), all.Account()
+	if !modest.Produce("a-1", 1) || !greedy.Produce("a-1", 60*rate) || !newcomer.Produce("b", 1) {
+		t.Fatal("a produce is refused before there is a debt")
+	}
+	if !modest.Produce("a-1", 1) || modest.Wait() == 0 {
+		t.Error("a producer that has never been throttled is not served and muted")
+	}
+	if newcomer.Produce("a-1", 1) {
+		t.Error("a produce to another topic has let a new producer in")
+	}
+}
