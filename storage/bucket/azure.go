@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -61,6 +62,10 @@ func newAzure(at location, options Options) (*azure, error) {
 	if options.SASToken != "" && (err != nil || !sas.Has("sv") || !sas.Has("sig")) { // err may quote the token.
 		return nil, errors.New("remote.sas_token is not the query of a shared access signature, with sv and sig")
 	}
+	if len(sas) > 0 && endpoint.Scheme != "https" && !isLoopback(endpoint.Hostname()) {
+		return nil, errors.New("remote.sas_token is sent only to a remote.endpoint with https:// or on " +
+			"loopback, since whoever sees it can use it")
+	}
 	trust, err := tlsConfigOf(options.CA)
 	if err != nil {
 		return nil, err
@@ -76,6 +81,8 @@ func newAzure(at location, options Options) (*azure, error) {
 	})
 	return a, err
 }
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 func (a *azure) withMarker(*marker) store { return a }
 

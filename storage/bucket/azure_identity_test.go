@@ -110,6 +110,7 @@ func TestWrongCredentialsOfAzureAreRefusedAtOnce(t *testing.T) {
 		"has more than a scheme":    func(o *Options) { o.Endpoint += "/" + mockBucket },
 		"which is in Base64":        func(o *Options) { o.SecretKey = mockSecret },
 		"remote.sas_token is not":   func(o *Options) { o.SASToken = "https://account.example/logs?" + mockSAS },
+		"https:// or on loopback":   func(o *Options) { o.SASToken, o.Endpoint = mockSAS, "http://a.test" },
 	} {
 		e := newEntra(t)
 		change(&e.options)
