@@ -283,3 +283,25 @@ func TestAWriterThatCountsMapFieldsIsAcceptedUnderItsRecordName(t *testing.T) {
 		t.Errorf("a record that can only be an E.B: got %v", err)
 	}
 }
+
+func TestASchemaOfHiddenSubjectsIsLikeOneThatIsNotRegistered(t *testing.T) {
+	filled := filledCatalog(t)
+	validator := NewValidator(&laggingRegistry{local: filled, latest: filled})
+	refusal := func(configs string, id schema.ID, hidden string) string {
+		rules := rulesOf(configs)
+		rules.IsHidden = func(subject string) bool { return subject == hidden }
+		err := validator.Validate(t.Context(), rules, batchOf(framed(id, "")))
+		if refused, is := errors.AsType[*batch.RecordsError](err); is {
+			return strings.Replace(refused.Records[0].Message, fmt.Sprint("ID ", id), "ID", 1)
+		}
+		return fmt.Sprint(err)
+	}
+	for _, configs := range []string{byID, byPayload, byID + byRecord, byPayload + byTopicRecord} {
+		if got, want := refusal(configs, 3, "shop.Order"), refusal(configs, 99, ""); got != want {
+			t.Errorf("%s: got %q, want %q", configs, got, want)
+		}
+	}
+	if got := refusal(byPayload+byRecord, 3, "Item"); got != "<nil>" {
+		t.Errorf("a visible schema is refused: %s", got)
+	}
+}
