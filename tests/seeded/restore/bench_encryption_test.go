@@ -4,14 +4,17 @@ import (
 	"context"
 	"flag"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/cmd/commands/backup"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/extensions/agebucket"
+	"github.com/chronik-go/chronik/internal/adminclient/nodeapi"
 )
 
 const mostEncryptionPercent = 15
@@ -60,16 +63,12 @@ func backUpAndRestore(b *testing.B, keyFile string) (took [2]time.Duration) {
 		_, err := m.cluster.admin.CreateTopic(ctx, 1, 1, nil, benchTopic)
 		must(err)
 		m.write(0, 1)
-		for step, one := range []command{&backup.Backup{}, &backup.Restore{From: m.folder, Yes: true}} {
-			if step > 0 {
-				m.cluster.stop()
-				must(os.RemoveAll(m.cluster.Nodes[0].Config.DataDir))
-				m.startCluster()
-			}
-			began := time.Now()
-			must(m.cluster.run(one, nil))
-			took[step] = time.Since(began)
-		}
+		took[0] = m.timeJob("/admin/backup", nil)
+		m.cluster.stop()
+		must(os.RemoveAll(m.cluster.Nodes[0].Config.DataDir))
+		m.startCluster()
+		// Without TakeOver, most of the time would be the wait for heartbeats of the old cluster.
+		took[1] = m.timeJob("/admin/restore", admin.Restore{From: m.folder, TakeOver: true})
 		m.compare()
 		m.cluster.stop()
 		must(os.RemoveAll(m.cluster.Nodes[0].Config.DataDir))
@@ -79,4 +78,16 @@ func backUpAndRestore(b *testing.B, keyFile string) (took [2]time.Duration) {
 		b.Fatal(err)
 	}
 	return took
+}
+
+// timeJob polls more often than the commands do, whose pauses would be larger than the difference.
+func (m *measurement) timeJob(path string, request any) time.Duration {
+	runtime.GC()
+	node, result, began := nodeapi.Over(m.cluster, 1), new(any), time.Now()
+	job, err := node.Job(m.ctx, http.MethodPost, path, request, result)
+	for ; err == nil && job.UnderWay; job, err = node.Job(m.ctx, http.MethodGet, "/admin/jobs/"+job.ID, nil, result) {
+		time.Sleep(10 * time.Millisecond)
+	}
+	must(err)
+	return time.Since(began)
 }
