@@ -86,7 +86,7 @@ func (a *TenantAccount) Fetched(topic string, bytes int64) {
 	}
 }
 
-// MayFetch returns for how long a topic's records must be withheld, and how many bytes this node may send of
+// MayFetch returns for how long a topic's records must be delayed, and how many bytes this node may send of
 // them in a second. Without a limit that is math.MaxInt32.
 func (a *TenantAccount) MayFetch(topic string) (wait time.Duration, bytes int) {
 	wait, share := a.charge(topic, quotas.ConsumerByteRate, 0)

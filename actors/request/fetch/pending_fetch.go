@@ -63,7 +63,7 @@ func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pen
 	return w
 }
 
-// limitToTenants withholds the records of the tenants that have exceeded their throughput, and ends the wait
+// limitToTenants delays the records of the tenants that have exceeded their throughput, and ends the wait
 // when one of them may go on. If all topics have a limit, the response has at most the bytes of one second.
 func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
 	if !account.IsNeeded() {
@@ -81,7 +81,7 @@ func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
 			wait, bytes = account.MayFetch(topic)
 			most = max(most, bytes)
 		}
-		if one.isWithheld = wait > 0; one.isWithheld {
+		if one.isDelayed = wait > 0; one.isDelayed {
 			w.maxWait = min(w.maxWait, wait)
 		}
 	}
@@ -91,10 +91,10 @@ func (w *pendingFetch) limitToTenants(account *quota.TenantAccount) {
 }
 
 // throttle returns the throttle time of the response. One millisecond tells a client that its records are
-// withheld and not lost. With the real time it would pause for its other topics too.
+// delayed and not lost. With the real time it would pause for its other topics too.
 func (w *pendingFetch) throttle() (millis int32) {
 	for i := range w.items {
-		if one := &w.items[i]; one.isWithheld && one.offset < one.visibleEnd(w.limits) {
+		if one := &w.items[i]; one.isDelayed && one.offset < one.visibleEnd(w.limits) {
 			return 1
 		}
 	}

@@ -35,7 +35,7 @@ type item struct {
 	remoteFetch     *partitionlog.NotCachedError // set if the records await a remote fetch
 	version         uint64                       // of the replica's changes, before the last read
 	isAtEnd         bool                         // the last read found no records for the client
-	isWithheld      bool                         // its tenant has exceeded its throughput
+	isDelayed       bool                         // its tenant has exceeded its throughput
 	spuriousWakeups uint8                        // wake-ups that brought no records
 	result
 }
@@ -120,14 +120,14 @@ func readAll(items []item, l limits, readTime time.Duration) (bytes int, urgent 
 
 // read reads the partition now: at most left bytes, or one batch if oversize allows it.
 func (i *item) read(l limits, left int, oversize bool) {
-	if view := i.inspect(l); view != nil && !i.isWithheld {
+	if view := i.inspect(l); view != nil && !i.isDelayed {
 		i.readRegion(view, l, min(int(i.maxBytes), left), oversize)
 	}
 }
 
 // measure estimates how many bytes are readable, without touching any file.
 func (i *item) measure(l limits) {
-	if view := i.inspect(l); view != nil && !i.isWithheld {
+	if view := i.inspect(l); view != nil && !i.isDelayed {
 		i.size = min(i.available(view, l), max(1, int(i.maxBytes)))
 	}
 }
@@ -188,7 +188,7 @@ func (i *item) checkOffset(l limits, leadership *partition.Leadership, view *par
 	if i.readReplica != nil || i.isAtEnd {
 		return nil
 	}
-	i.behind = !i.isWithheld && view.Behind(i.offset, i.visibleEnd(l))
+	i.behind = !i.isDelayed && view.Behind(i.offset, i.visibleEnd(l))
 	return view
 }
 

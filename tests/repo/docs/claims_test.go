@@ -56,7 +56,8 @@ func anchors(text string) map[string]bool {
 // Links between pages lead somewhere.
 func TestLinksLeadSomewhere(t *testing.T) {
 	for _, d := range documents(t) {
-		for _, match := range link.FindAllStringSubmatch(d.text, -1) {
+		prose := regexp.MustCompile("(?s)```.*?```").ReplaceAllString(d.text, "")
+		for _, match := range link.FindAllStringSubmatch(prose, -1) {
 			to, anchor := match[1], match[2]
 			if strings.Contains(to, "://") || to == "" && anchor == "" {
 				continue

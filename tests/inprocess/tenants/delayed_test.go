@@ -19,8 +19,8 @@ func (s *scene) indebted(partitions int32) *kgo.Client {
 	return consumer
 }
 
-// fetchWithheld asks for the first record of a topic, and waits for at most a second.
-func (s *scene) fetchWithheld(topic string) logreader.Fetched {
+// fetchDelayed asks for the first record of a topic, and waits for at most a second.
+func (s *scene) fetchDelayed(topic string) logreader.Fetched {
 	s.t.Helper()
 	reader, err := logreader.NewLeaders(s.client).Find(s.within(time.Minute), topic, 0)
 	s.must(err)
@@ -32,18 +32,18 @@ func (s *scene) fetchWithheld(topic string) logreader.Fetched {
 	return fetched
 }
 
-func TestAFetchWaitsForWithheldRecordsOfAnOlderSegment(t *testing.T) {
+func TestAFetchWaitsForDelayedRecordsOfAnOlderSegment(t *testing.T) {
 	inScene(t, 1, tenants.Tenant{ConsumeRate: recordBytes}, func(s *scene) {
 		s.must(s.create("a-2", 1, "segment.bytes", "1048576"))
 		s.must(s.produce(s.producer(), "a-2", 250, time.Minute))
 		s.indebted(1)
-		if waited := took(func() { s.fetchWithheld("a-2") }); waited < time.Second {
+		if waited := took(func() { s.fetchDelayed("a-2") }); waited < time.Second {
 			s.t.Fatalf("the empty response came after %v, so a consumer would fetch without a pause", waited)
 		}
 	})
 }
 
-func TestRecordsOfIdlePartitionsAreWithheld(t *testing.T) {
+func TestRecordsOfIdlePartitionsAreDelayed(t *testing.T) {
 	inScene(t, 1, tenants.Tenant{ConsumeRate: recordBytes}, func(s *scene) {
 		consumer := s.indebted(12)
 		time.Sleep(7 * time.Second)
@@ -54,10 +54,10 @@ func TestRecordsOfIdlePartitionsAreWithheld(t *testing.T) {
 	})
 }
 
-func TestAResponseSaysThatRecordsAreWithheld(t *testing.T) {
+func TestAResponseSaysThatRecordsAreDelayed(t *testing.T) {
 	inScene(t, 1, tenants.Tenant{ConsumeRate: recordBytes}, func(s *scene) {
 		s.indebted(1)
-		if got := s.fetchWithheld("a-1").Throttle; got != time.Millisecond {
+		if got := s.fetchDelayed("a-1").Throttle; got != time.Millisecond {
 			s.t.Fatalf("got the throttle time %v, want the shortest", got)
 		}
 	})
