@@ -6,9 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // keptBackups is how many of the newest backups the manual promises to keep.
@@ -127,6 +129,13 @@ func (h *history) verify() {
 		failf("verify failed on a healthy bucket: %w", err)
 	}
 	h.count("verify succeeded")
+	if encrypted.KeyFile() != "" { // The health check has to read a whole block for its byte.
+		own := h.bucket.chunksOf(s.name)
+		read = slices.DeleteFunc(read, func(name string) bool {
+			id, _ := chunks.Parse(name[1:])
+			return !own[id]
+		})
+	}
 	if number := h.random.Int(); len(read) > 0 {
 		slices.Sort(read)
 		chunk := read[number/7%len(read)]

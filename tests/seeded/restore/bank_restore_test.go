@@ -15,7 +15,6 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/storage/archive"
 	objectstore "github.com/chronik-go/chronik/storage/bucket"
-	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 // savedBackup is a backup whose command has succeeded.
@@ -125,9 +124,7 @@ func (s *site) runRestore(command *backup.Restore, saved savedBackup) *jobs.Repo
 func (b *bank) uploadedEntries() map[*entry]int64 {
 	uploaded := map[*entry]int64{}
 	objects := (&bucket{files: b.bucket}).objects(segmentFolder)
-	raw, err := objectstore.Open(objectstore.Options{URL: "/", FS: b.bucket})
-	must(err)
-	view := encrypted.View(raw)
+	view := (&bucket{files: b.bucket}).view()
 	for _, name := range objects {
 		stem, isLog := strings.CutSuffix(name, string(archive.SuffixLog))
 		if !isLog || !slices.Contains(objects, stem+string(archive.SuffixIndex)) {

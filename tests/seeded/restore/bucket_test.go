@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"path"
@@ -10,7 +11,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	objectstore "github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 )
 
 const (
@@ -122,6 +126,30 @@ func (b *bucket) walk(name string) (files []string) {
 		files = append(files, b.walk(path.Join(name, entry))...)
 	}
 	return files
+}
+
+// view returns the objects as nodes see them.
+func (b *bucket) view() objectstore.Bucket {
+	raw, err := objectstore.Open(objectstore.Options{URL: "/", FS: b.files})
+	must(err)
+	return encrypted.View(raw)
+}
+
+// chunksOf returns the chunks that a backup refers to.
+func (b *bucket) chunksOf(backup string) map[manifest.ChunkID]bool {
+	data, err := b.view().Read(context.Background(), b.objects(manifestFolder + backup)[0][1:], manifest.MaxBytes)
+	must(err)
+	m, err := manifest.Decode(data)
+	must(err)
+	ids := map[manifest.ChunkID]bool{}
+	for _, topic := range m.Topics {
+		for _, p := range topic.Partitions {
+			for i := 0; p.Records != nil && i < len(p.Records.Chunks); i++ {
+				ids[p.Records.Chunks[i].ChunkID] = true
+			}
+		}
+	}
+	return ids
 }
 
 // damage changes a byte of an object, truncates it or removes it, depending on a random number.
