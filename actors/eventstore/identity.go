@@ -121,28 +121,28 @@ func withoutReplacement(name string) string {
 }
 
 // mayContinue reports whether a stored history shows that a name comes again, whatever it looks like.
-func mayContinue(name string, e entry) bool { return !e.empty() && checkPart(managedPart, name) == nil }
+func mayContinue(name string, e entry) bool { return !e.empty() && checkPart(managedPart(), name) == nil }
 
 // checkName returns ErrGeneratedName if the next start of the actor is likely to have another name.
 func checkName(name string) error {
-	if err := checkPart(managedPart, name); err != nil || !strings.Contains(name, "$") {
+	if err := checkPart(managedPart(), name); err != nil || !strings.Contains(name, "$") {
 		return err
 	}
-	return checkPart(spawnedPart, wordPart().ReplaceAllString(withoutActivator(name), "$1"))
+	return checkPart(spawnedPart(), wordPart().ReplaceAllString(withoutActivator(name), "$1"))
 }
 
 // checkWrite returns ErrGeneratedName if the store takes no writes for the history e under this name.
 func (s *Store) checkWrite(name string, e entry) error {
 	if mayContinue(name, e) {
 		if s.options.StrictNames { // A low counter comes again after a restart, for another actor.
-			return checkPart(ambiguousPart, wordPart().ReplaceAllString(name, "$1"))
+			return checkPart(ambiguousPart(), wordPart().ReplaceAllString(name, "$1"))
 		}
 		return nil
 	}
 	if err := checkName(name); err != nil {
 		return err
 	}
-	err := checkPart(ambiguousPart, name)
+	err := checkPart(ambiguousPart(), name)
 	if err == nil || s.options.StrictNames {
 		return err
 	}
