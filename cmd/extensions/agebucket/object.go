@@ -15,6 +15,7 @@ import (
 
 	"filippo.io/age"
 	"golang.org/x/crypto/chacha20poly1305"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -33,7 +34,8 @@ const (
 
 	atSize, atChecksum, atMAC = idBytes, idBytes + 8, idBytes + 12
 
-	maxObjectBytes = 256 << 20
+	maxObjectBytes  = 256 << 20
+	chunksPerOpener = 16
 )
 
 var (
@@ -163,13 +165,29 @@ func (p payload) nonce(chunk int64) []byte {
 
 // open decrypts whole chunks in place, from the one with a number on, and copies their content to into, but
 // for its first skip bytes. into may be the start of the same memory.
+// A restore reads the objects of a partition one after the other, so several CPUs share a large one.
 func (p payload) open(into, sealed []byte, chunk, skip int64) error {
+	var openers errgroup.Group
+	for share := range slices.Chunk(sealed, chunksPerOpener*sealedBytes) {
+		first := chunk
+		openers.Go(func() error { return p.openInPlace(share, first) })
+		chunk += chunksPerOpener
+	}
+	if openers.Wait() != nil {
+		return errChanged
+	}
 	for one := range slices.Chunk(sealed, sealedBytes) {
-		plain, err := p.aead.Open(one[:0], p.nonce(chunk), one, nil)
-		if err != nil {
-			return errChanged
+		into, skip = into[copy(into, one[skip:len(one)-tagBytes]):], 0
+	}
+	return nil
+}
+
+func (p payload) openInPlace(sealed []byte, chunk int64) error {
+	for one := range slices.Chunk(sealed, sealedBytes) {
+		if _, err := p.aead.Open(one[:0], p.nonce(chunk), one, nil); err != nil {
+			return err
 		}
-		into, chunk, skip = into[copy(into, plain[skip:]):], chunk+1, 0
+		chunk++
 	}
 	return nil
 }
