@@ -86,6 +86,9 @@ func TestARestoreNeedsNoSingleSmallObject(t *testing.T) {
 				continue // The second owner has that kind too.
 			}
 			for harm, apply := range harms {
+				if strings.Contains(name, "/age-keyring/node-") && harm != "missing" { // It is empty.
+					continue
+				}
 				t.Run(filepath.Base(name)+" "+harm, func(t *testing.T) {
 					virtual(t, func(t *testing.T) {
 						c := &cluster{t: t, bucket: t.TempDir()}
