@@ -69,6 +69,8 @@ func (c *content) add(keys []key) (changed bool) {
 }
 
 func (c *content) startIdentity() error {
+	// A hybrid identity would add 1.5 KiB to each object.
+	//lint:ignore SA1019 Breaking X25519 needs the recipient, and this one never leaves the keyring.
 	identity, err := age.GenerateX25519Identity()
 	if err == nil {
 		c.Identities = append(slices.Clip(c.Identities), identity.String())

@@ -267,6 +267,7 @@ func TestKeyFiles(t *testing.T) {
 	if info, err := os.Stat(key.file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("got %v, %v", info, err)
 	}
+	//lint:ignore SA1019 Operators may have such keys already.
 	classic, err := age.GenerateX25519Identity()
 	s.must(err)
 	other := testKey{file: filepath.Join(t.TempDir(), "other")}

@@ -103,5 +103,6 @@ func (m member) recipient() (age.Recipient, error) {
 	if hybrid, err := age.ParseHybridRecipient(m.Recipient); err == nil {
 		return unlabelled{hybrid}, nil
 	}
+	//lint:ignore SA1019 Operators may have such keys already; new ones are post-quantum.
 	return age.ParseX25519Recipient(m.Recipient)
 }
