@@ -242,12 +242,12 @@ func (s *saslAuthenticator) authenticate(
 }
 
 // handleRawToken handles a SASL message without a request header, as sent after SaslHandshake v0. Its
-// response has no header either, and a failure gets no response.
+// response has no header either. As in Kafka, a failure gets no response, nor does GSSAPI's last message.
 func (s *saslAuthenticator) handleRawToken(ctx context.Context, token []byte) saslResult {
 	v := saslResult{header: protocol.Header{Key: int16(kmsg.SASLAuthenticate)}}
 	var reply []byte
 	reply, v.who, v.refusal = s.step(ctx, token)
-	if v.refusal == nil {
+	if v.refusal == nil && (v.who == nil || s.mechanism != login.GSSAPI) {
 		v.answer = append(binary.BigEndian.AppendUint32(nil, uint32(len(reply))), reply...)
 	}
 	return v

@@ -41,7 +41,7 @@ const sslMechanism = "SSL"
 // passed.
 func (a *Actor) respondSASL(c *kit.Context, m received) {
 	p := pending{request: m.request, cost: m.cost, since: c.Now().Add(-m.sasl.took), hit: m.hit}
-	number := a.open(p, false)
+	number := a.open(p, m.sasl.refusal == nil && m.sasl.answer == nil)
 	if m.sasl.refusal == nil {
 		a.fill(number, reply{Frame: fetch.Frame{Bytes: m.sasl.answer}})
 		return

@@ -282,6 +282,37 @@ func (c *client) bare(token string) {
 	}
 }
 
+// anyTicket takes every client for ann at its second message.
+type anyTicket struct {
+	login.Kerberos
+	steps int
+}
+
+func (*anyTicket) Begin() login.KerberosExchange { return new(anyTicket) }
+func (*anyTicket) User() string                  { return "ann" }
+func (*anyTicket) Validity() (time.Time, error)  { return time.Time{}, nil }
+
+func (x *anyTicket) Step(message []byte) (reply []byte, done bool, err error) {
+	x.steps++
+	return message, x.steps == 2, nil
+}
+
+// A client would take an answer for the response to its first request.
+func TestTheLastBareTokenOfGSSAPIGetsNoAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := serveLogins(t, conn.Settings{}, io.Discard, func(o *login.Options) { o.Kerberos = new(anyTicket) }).dial()
+		c.shake(0, login.GSSAPI)
+		c.bare("ticket")
+		if _, err := c.tryFrame(); err != nil {
+			t.Fatal(err)
+		}
+		c.bare("choice")
+		if got := c.roundTrip(kmsg.NewPtrApiVersionsRequest()).(*kmsg.ApiVersionsResponse); got.ErrorCode != 0 {
+			t.Errorf("got the code %d", got.ErrorCode)
+		}
+	})
+}
+
 // Clients that are silent, or stop in the middle of a token, have as long as a login may take, and take
 // nothing from others.
 func TestSlowLoginsEnd(t *testing.T) {
