@@ -70,7 +70,18 @@ func (i initiator) Authenticate(ctx context.Context, address string) (sasl.Sessi
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w for %s: %w", kerberosclient.ErrNoTicket, address, err)
 	}
-	return session, first, nil
+	return discreetSession{session}, first, nil
+}
+
+// discreetSession replaces the library's error, which has the checksum that a forged token lacks.
+type discreetSession struct{ sasl.Session }
+
+// Challenge implements sasl.Session.
+func (s discreetSession) Challenge(message []byte) (done bool, reply []byte, err error) {
+	if done, reply, err = s.Session.Challenge(message); err != nil {
+		err = errors.New("the broker's answer was not made with the key of the Kerberos ticket")
+	}
+	return done, reply, err
 }
 
 func (i initiator) newClient() (*client.Client, error) {

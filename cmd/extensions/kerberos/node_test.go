@@ -75,6 +75,17 @@ func TestAClientNamesWhatItLacks(t *testing.T) {
 	}
 }
 
+func TestAClientRefusesAForgedOfferWithoutNamingTheChecksum(t *testing.T) {
+	session, _, err := must(newInitiator(cacheOf(t, "ann", time.Hour))).Authenticate(t.Context(), "127.0.0.1:1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	done, _, err := session.Challenge([]byte{5, 4, 1, 0xff, 0, 12, 16: noSecurityLayer, 31: 0})
+	if done || err == nil || strings.Contains(err.Error(), "Computed") {
+		t.Errorf("got %t, %v", done, err)
+	}
+}
+
 func TestANodeKeepsPrincipalsFromTheNamesOfOthers(t *testing.T) {
 	for _, sharesNames := range []bool{false, true} {
 		const key = "the-key-of-the-admin-api"
