@@ -192,12 +192,15 @@ func (k *keeper) readNewest(ctx context.Context) error {
 	if generation < k.floor.Generation && ring == nil {
 		return fmt.Errorf("%w, or damage: the bucket has lost its keyring, and this node cannot open its copy; "+
 			"if the bucket was emptied on purpose, remove %s", archive.ErrKey, k.options.Copy)
-	} else if generation < max(1, k.floor.Generation) {
+	} else if generation == 0 {
 		return nil
 	}
 	newest := slices.DeleteFunc(slices.Clone(listing), func(o bucket.Object) bool {
 		return generationOf(o.Name) != generation
 	})
+	if generation < k.floor.Generation {
+		return k.checkOlder(ctx, newest, generation)
+	}
 	if slices.Equal(newest, k.examined) && time.Now().Before(k.examine) {
 		return nil
 	}
@@ -214,6 +217,23 @@ func (k *keeper) readNewest(ctx context.Context) error {
 		k.examined, k.examine = newest, time.Now().Add(examineInterval)
 	}
 	return err
+}
+
+// checkOlder is for a bucket that is behind this node, which is going to replace its keyring. That must not
+// lose an identity, as it would if others have gone on from an earlier keyring, or from none.
+func (k *keeper) checkOlder(ctx context.Context, objects []bucket.Object, generation uint32) error {
+	k.examined = nil
+	stored, err := k.readCopies(ctx, objects)
+	if h, _, _ := splitKeyring(stored); stored != nil && k.ring.Load().identities[h.Identity] == nil {
+		return k.errForked(generation)
+	}
+	return err
+}
+
+// errForked does not advise to remove the local copy, which may be the last one with its identities.
+func (k *keeper) errForked(generation uint32) error {
+	return fmt.Errorf("generation %d does not continue the one that this node has seen; if the bucket was "+
+		"replaced on purpose, move %s elsewhere and restart the node", generation, k.options.Copy)
 }
 
 // readCopies returns the first intact copy, or nil, and notes the others as damaged.
@@ -243,8 +263,7 @@ func (k *keeper) adopt(stored []byte, generation uint32) error {
 	case ring.Generation != generation:
 		return fmt.Errorf("generation %d is stored under the name of %d", ring.Generation, generation)
 	case k.floor.Identity != "" && ring.identities[k.floor.Identity] == nil:
-		return fmt.Errorf("generation %d does not continue the one that this node has seen; if the bucket was "+
-			"replaced on purpose, remove %s and restart the node", generation, k.options.Copy)
+		return k.errForked(generation)
 	}
 	k.floor = head{Generation: generation, Identity: ring.newest}
 	k.ring.Store(ring)

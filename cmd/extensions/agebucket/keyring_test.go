@@ -258,6 +258,17 @@ func TestAPlantedKeyringIsRefused(t *testing.T) {
 	s.refuses(s.start(3, []testKey{old}).acquire(), "wrong key")
 }
 
+func TestANodeThatReturnsKeepsAKeyringThatItDoesNotKnow(t *testing.T) {
+	s := newSite(t)
+	old, next := s.newKey(), s.newKey()
+	s.must(s.start(1, []testKey{old, next}).ready().retire(old))
+	s.removeAll("")
+	s.put(s.start(2, []testKey{next}).ready().Bucket(), backup, "text")
+	err := s.start(1, []testKey{next}).acquire()
+	s.start(3, []testKey{next}).has(backup, "text")
+	s.refuses(err, "does not continue")
+}
+
 func TestKeyFiles(t *testing.T) {
 	s := newSite(t)
 	key := s.newKey()
