@@ -3,8 +3,10 @@ package agebucket
 import (
 	"bytes"
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,7 +20,7 @@ const (
 	// keyringTTL is how long writes rely on the last look at the keyring, and so how long a retired identity
 	// may still get new objects.
 	keyringTTL = 10 * time.Second
-	// examineInterval is how often copies of the keyring whose sizes have not changed are read again.
+	// examineInterval is how often copies of the keyring that look unchanged are read again.
 	examineInterval = 10 * time.Minute
 	// attempts bounds the repetitions while others change the keyring.
 	attempts = 8
@@ -201,7 +203,7 @@ func (k *keeper) readNewest(ctx context.Context) error {
 	if generation < k.floor.Generation {
 		return k.checkOlder(ctx, newest, generation)
 	}
-	if slices.Equal(newest, k.examined) && time.Now().Before(k.examine) {
+	if slices.Equal(newest, k.examined) && time.Now().Before(k.examine) && k.isInUse(ctx, newest[0].Name) {
 		return nil
 	}
 	stored, err := k.readCopies(ctx, newest)
@@ -217,6 +219,13 @@ func (k *keeper) readNewest(ctx context.Context) error {
 		k.examined, k.examine = newest, time.Now().Add(examineInterval)
 	}
 	return err
+}
+
+// isInUse compares the checksum of a copy with that of the keyring in use. A listing does not show that one
+// was replaced, since keyrings with as many keys and identities have the same size.
+func (k *keeper) isInUse(ctx context.Context, name string) bool {
+	sum := make([]byte, hex.EncodedLen(crc32.Size))
+	return k.store.Within("").ReadAt(ctx, name, sum, 0) == nil && bytes.HasPrefix(k.ring.Load().stored, sum)
 }
 
 // checkOlder is for a bucket that is behind this node, which is going to replace its keyring. That must not

@@ -269,6 +269,18 @@ func TestANodeThatReturnsKeepsAKeyringThatItDoesNotKnow(t *testing.T) {
 	s.refuses(err, "does not continue")
 }
 
+func TestAKeyringOfTheSameSizeIsNoticedBeforeAWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t)
+		keys := []testKey{s.newKey()}
+		running := s.start(1, keys).ready().ready()
+		s.removeAll("")
+		s.start(2, keys).ready()
+		time.Sleep(keyringTTL + 1)
+		s.refuses(running.Bucket().Put(t.Context(), segment, bucket.BodyOf(nil)), "does not continue")
+	})
+}
+
 func TestKeyFiles(t *testing.T) {
 	s := newSite(t)
 	key := s.newKey()
