@@ -300,6 +300,8 @@ func TestKeyFiles(t *testing.T) {
 		_, err := New(s.raw, archive.KeyOptions{File: other.file})
 		s.refuses(err, words)
 	}
+	_, err = New(s.raw, archive.KeyOptions{File: classic.String()})
+	s.refuses(err, "name of a file")
 	s.must(os.WriteFile(other.file, []byte(classic.String()+"\r\n"), 0o600))
 	s.must(s.start(1, []testKey{key}).ready().encrypted().AddKeys(t.Context(), other.file))
 	s.start(2, []testKey{other}).ready()

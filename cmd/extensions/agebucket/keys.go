@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"filippo.io/age"
 
@@ -72,6 +73,9 @@ func NewKeyFile(path string) (id string, err error) {
 
 // readKeyFile returns at least one key. Its errors quote nothing of the file.
 func readKeyFile(path string) (keys []key, err error) {
+	if strings.Contains(path, "AGE-SECRET-KEY-") {
+		return nil, errors.New("got a secret key, want the name of a file that has it")
+	}
 	text, err := vfs.ReadFile(vfs.OS(), path, maxKeyFileBytes)
 	if err == nil {
 		text, err = textfile.Decode(text)
