@@ -3,8 +3,10 @@ package agebucket
 import (
 	"bytes"
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,7 +20,7 @@ const (
 	// keyringTTL is how long writes rely on the last look at the keyring, and so how long a retired identity
 	// may still get new objects.
 	keyringTTL = 10 * time.Second
-	// examineInterval is how often copies of the keyring whose sizes have not changed are read again.
+	// examineInterval is how often copies of the keyring that look unchanged are read again.
 	examineInterval = 10 * time.Minute
 	// attempts bounds the repetitions while others change the keyring.
 	attempts = 8
@@ -192,13 +194,16 @@ func (k *keeper) readNewest(ctx context.Context) error {
 	if generation < k.floor.Generation && ring == nil {
 		return fmt.Errorf("%w, or damage: the bucket has lost its keyring, and this node cannot open its copy; "+
 			"if the bucket was emptied on purpose, remove %s", archive.ErrKey, k.options.Copy)
-	} else if generation < max(1, k.floor.Generation) {
+	} else if generation == 0 {
 		return nil
 	}
 	newest := slices.DeleteFunc(slices.Clone(listing), func(o bucket.Object) bool {
 		return generationOf(o.Name) != generation
 	})
-	if slices.Equal(newest, k.examined) && time.Now().Before(k.examine) {
+	if generation < k.floor.Generation {
+		return k.checkOlder(ctx, newest, generation)
+	}
+	if slices.Equal(newest, k.examined) && time.Now().Before(k.examine) && k.isInUse(ctx, newest[0].Name) {
 		return nil
 	}
 	stored, err := k.readCopies(ctx, newest)
@@ -214,6 +219,30 @@ func (k *keeper) readNewest(ctx context.Context) error {
 		k.examined, k.examine = newest, time.Now().Add(examineInterval)
 	}
 	return err
+}
+
+// isInUse compares the checksum of a copy with that of the keyring in use. A listing does not show that one
+// was replaced, since keyrings with as many keys and identities have the same size.
+func (k *keeper) isInUse(ctx context.Context, name string) bool {
+	sum := make([]byte, hex.EncodedLen(crc32.Size))
+	return k.store.Within("").ReadAt(ctx, name, sum, 0) == nil && bytes.HasPrefix(k.ring.Load().stored, sum)
+}
+
+// checkOlder is for a bucket that is behind this node, which is going to replace its keyring. That must not
+// lose an identity, as it would if others have gone on from an earlier keyring, or from none.
+func (k *keeper) checkOlder(ctx context.Context, objects []bucket.Object, generation uint32) error {
+	k.examined = nil
+	stored, err := k.readCopies(ctx, objects)
+	if h, _, _ := splitKeyring(stored); stored != nil && k.ring.Load().identities[h.Identity] == nil {
+		return k.errForked(generation)
+	}
+	return err
+}
+
+// errForked does not advise to remove the local copy, which may be the last one with its identities.
+func (k *keeper) errForked(generation uint32) error {
+	return fmt.Errorf("generation %d does not continue the one that this node has seen; if the bucket was "+
+		"replaced on purpose, move %s elsewhere and restart the node", generation, k.options.Copy)
 }
 
 // readCopies returns the first intact copy, or nil, and notes the others as damaged.
@@ -243,8 +272,7 @@ func (k *keeper) adopt(stored []byte, generation uint32) error {
 	case ring.Generation != generation:
 		return fmt.Errorf("generation %d is stored under the name of %d", ring.Generation, generation)
 	case k.floor.Identity != "" && ring.identities[k.floor.Identity] == nil:
-		return fmt.Errorf("generation %d does not continue the one that this node has seen; if the bucket was "+
-			"replaced on purpose, remove %s and restart the node", generation, k.options.Copy)
+		return k.errForked(generation)
 	}
 	k.floor = head{Generation: generation, Identity: ring.newest}
 	k.ring.Store(ring)

@@ -258,6 +258,29 @@ func TestAPlantedKeyringIsRefused(t *testing.T) {
 	s.refuses(s.start(3, []testKey{old}).acquire(), "wrong key")
 }
 
+func TestANodeThatReturnsKeepsAKeyringThatItDoesNotKnow(t *testing.T) {
+	s := newSite(t)
+	old, next := s.newKey(), s.newKey()
+	s.must(s.start(1, []testKey{old, next}).ready().retire(old))
+	s.removeAll("")
+	s.put(s.start(2, []testKey{next}).ready().Bucket(), backup, "text")
+	err := s.start(1, []testKey{next}).acquire()
+	s.start(3, []testKey{next}).has(backup, "text")
+	s.refuses(err, "does not continue")
+}
+
+func TestAKeyringOfTheSameSizeIsNoticedBeforeAWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t)
+		keys := []testKey{s.newKey()}
+		running := s.start(1, keys).ready().ready()
+		s.removeAll("")
+		s.start(2, keys).ready()
+		time.Sleep(keyringTTL + 1)
+		s.refuses(running.Bucket().Put(t.Context(), segment, bucket.BodyOf(nil)), "does not continue")
+	})
+}
+
 func TestKeyFiles(t *testing.T) {
 	s := newSite(t)
 	key := s.newKey()
@@ -278,6 +301,8 @@ func TestKeyFiles(t *testing.T) {
 		_, err := New(s.raw, archive.KeyOptions{File: other.file})
 		s.refuses(err, words)
 	}
+	_, err = New(s.raw, archive.KeyOptions{File: classic.String()})
+	s.refuses(err, "name of a file")
 	s.must(os.WriteFile(other.file, []byte(classic.String()+"\r\n"), 0o600))
 	s.must(s.start(1, []testKey{key}).ready().encrypted().AddKeys(t.Context(), other.file))
 	s.start(2, []testKey{other}).ready()
