@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/request"
 )
 
@@ -106,8 +107,11 @@ func (n *tokenNames) rival(issuer, key string) string {
 }
 
 // kerberosNameTaken keeps a Kerberos principal from the name of a user who logs in otherwise, as guard does
-// for tokens.
+// for tokens. A node that maps principals otherwise than the cluster does gives out no name.
 func (s *security) kerberosNameTaken(name string) error {
+	if reason := s.view.policy.State().Closed(policy.Kerberos); reason != "" {
+		return errors.New("is refused, because " + reason)
+	}
 	if s.options.Config.Kerberos.ShareNames {
 		return nil
 	}

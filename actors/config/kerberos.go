@@ -12,9 +12,9 @@ type Kerberos struct {
 	Keytab         string        `toml:"keytab" scope:"node" is:"path" help:"keytab with the AES keys of this node's service principal, for GSSAPI; it is read again when it changes"`
 	ServiceName    string        `toml:"service_name" scope:"node" default:"kafka" help:"first component of the service principal (sasl.kerberos.service.name)"`
 	Hosts          string        `toml:"hosts" scope:"node" help:"second components of the service principals that this node accepts tickets for, separated by commas; empty: the only one in the keytab"`
-	Realm          string        `toml:"realm" scope:"node" help:"the realm whose principals the rule DEFAULT maps; empty: that of the service principal"`
-	PrincipalRules string        `toml:"principal_rules" scope:"node" default:"DEFAULT" help:"rules that map a Kerberos principal to a user, separated by commas (sasl.kerberos.principal.to.local.rules)"`
-	ShareNames     bool          `toml:"share_names" scope:"node" default:"false" help:"let a Kerberos principal act as the user of the same name who has a password, a certificate or an OAuth token"`
+	Realm          string        `toml:"realm" scope:"cluster" help:"the realm whose principals the rule DEFAULT maps; empty: that of the service principal"`
+	PrincipalRules string        `toml:"principal_rules" scope:"cluster" default:"DEFAULT" help:"rules that map a Kerberos principal to a user, separated by commas (sasl.kerberos.principal.to.local.rules)"`
+	ShareNames     bool          `toml:"share_names" scope:"cluster" default:"false" help:"let a Kerberos principal act as the user of the same name who has a password, a certificate or an OAuth token"`
 	ClockSkew      time.Duration `toml:"clock_skew" scope:"node" default:"5m" range:"1s..1h" help:"clock skew that is allowed between this node, its clients and the KDC; a ticket and its sessions last that much longer"`
 }
 

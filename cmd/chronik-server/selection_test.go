@@ -14,7 +14,7 @@ import (
 
 // Every command has the connection flags and goes to the address that they select, unless it is listed here.
 func TestEveryCommandSelectsItsClusterByOneRule(t *testing.T) {
-	local := regexp.MustCompile(`^(init|dev|chaos|start|recover|disk format|storage (sort|verify|salvage)|kubernetes (zone|scale)|completion|version|help|profile \w+|cert \S+|config (check|from-kafka))$`)
+	local := regexp.MustCompile(`^(init|dev|chaos|start|recover|disk format|storage (sort|verify|salvage)|kubernetes (zone|scale)|completion|version|help|profile \w+|cert \S+|encryption \S+|config (check|from-kafka))$`)
 	closed, err := testnode.FreeAddress()
 	if err != nil {
 		t.Fatal(err)

@@ -42,8 +42,9 @@ func (m *mock) asAzure(hierarchical bool) *azureMock {
 
 func (m *azureMock) options() Options {
 	return Options{
-		URL: "azblob://" + mockAccount + "/" + mockBucket + "/a prefix/", Endpoint: m.URL, SASToken: mockSAS,
-		Dial: dialLoopback,
+		URL: "azblob://" + mockAccount + "/" + mockBucket + "/a prefix/", SASToken: mockSAS,
+		Endpoint: strings.Replace(m.URL, "s3.localhost", "localhost", 1),
+		Dial:     dialLoopback,
 	}
 }
 

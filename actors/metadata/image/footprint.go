@@ -15,12 +15,13 @@ type configFootprints struct{ topics, groups, clientMetrics capacity.Amount }
 // The controller has a second copy of what it has planned since its election. Half of that counts, since any
 // node can become the controller.
 func (i *Image) Footprint() map[string]capacity.Amount {
+	stored := StoredTenants(i).footprint("")
 	kinds := map[string]capacity.Amount{
 		"ACL":            {Count: int64(i.acls.Len() + i.acls.MemberCount()), Bytes: i.acls.Bytes()},
 		"credential":     {Count: int64(i.users.Len()), Bytes: i.users.Bytes()},
 		"token":          {Count: int64(i.tokens.Len()), Bytes: i.tokens.Bytes()},
 		"quota":          {Count: int64(i.quotas.Len()), Bytes: i.quotas.Bytes()},
-		"tenant":         StoredTenants(i).footprint(""),
+		"tenant":         stored.Plus(capacity.Amount{Bytes: stored.Bytes}), // They are also kept decoded.
 		"topic config":   i.configFootprints.topics,
 		"group config":   i.configFootprints.groups,
 		"client metrics": i.configFootprints.clientMetrics,

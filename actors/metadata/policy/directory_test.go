@@ -19,3 +19,13 @@ func TestANodeWithOtherRulesForTheDirectoryDoesNotAskIt(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeWithOtherRulesForKerberosTakesNoTickets(t *testing.T) {
+	usual := settingfiles.Kerberos
+	for key := range usual {
+		c := newCluster(t, usual, usual, usual)
+		if c.start(3, usual.With(file{key: ""})); c.state(3).Closed(Kerberos) == "" || c.state(1).Closed(Kerberos) != "" {
+			t.Errorf("%s: want Kerberos to be closed at node 3 alone", key)
+		}
+	}
+}

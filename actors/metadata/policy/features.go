@@ -37,6 +37,9 @@ const (
 // Directory is the prefix of the keys that decide who logs in through LDAP, and with which groups.
 const Directory = "ldap."
 
+// Kerberos is the prefix of the keys that decide which user a Kerberos principal is.
+const Kerberos = "kerberos."
+
 // The values of features that stay on the node.
 const (
 	someFile      = "FILE"

@@ -55,6 +55,9 @@ func TestEachFeatureIsChangedAndRevertedNodeByNode(t *testing.T) {
 				changes[key][0][line] = featured[line]
 			}
 		}
+		if strings.HasPrefix(key, Kerberos) {
+			usual, changes[key] = featured.With(settingfiles.Kerberos), []file{{key: ""}}
+		}
 		if len(changes[key]) == 0 {
 			t.Errorf("no change of %s is tested", key)
 		}

@@ -122,8 +122,8 @@ func (s *State) IsOn(feature systemtopics.Feature) bool {
 	return false
 }
 
-// Closed returns why AdminPort, RegistryPort or Directory must refuse its callers, or "" if it protects as
-// much as that of the other nodes.
+// Closed returns why AdminPort, RegistryPort, Directory or Kerberos must refuse its callers, or "" if it
+// protects as much as that of the other nodes.
 func (s *State) Closed(port string) string {
 	for _, f := range s.Policy.lacking(s.Own) {
 		if strings.HasPrefix(f.Key, port) && f.Value != config.CertificatesWelcome {

@@ -137,6 +137,11 @@ var Directory = File{
 	"ldap.user_filter": "(o=a)", "ldap.group_base": "o=a", "ldap.group_filter": "(member={dn})",
 }
 
+// Kerberos has the settings that map principals to users.
+var Kerberos = File{
+	"kerberos.realm": "A.TEST", "kerberos.principal_rules": "RULE:[1:$1]", "kerberos.share_names": "true",
+}
+
 // OtherDirectory has a change to Directory for each of its features.
 var OtherDirectory = map[string]File{
 	"ldap.user_dn":        {"ldap.user_dn": "uid={user},o=b"},
@@ -172,8 +177,9 @@ func OfClusterScope(t testing.TB) (settings []Inheritable, required []Feature) {
 	t.Helper()
 	for _, setting := range config.Settings() {
 		at := slices.IndexFunc(features, func(f Feature) bool { return f.Key == setting.Key })
+		ofLogins := OtherDirectory[setting.Key] != nil || Kerberos[setting.Key] != ""
 		switch values, known := inheritable[setting.Key]; {
-		case (setting.Scope == config.ClusterScope) != (known || at >= 0 || OtherDirectory[setting.Key] != nil):
+		case (setting.Scope == config.ClusterScope) != (known || at >= 0 || ofLogins):
 			t.Fatalf("%s has the scope %q; exactly the settings of cluster scope need values in package "+
 				"settingfiles", setting.Key, setting.Scope)
 		case known:

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/tenants"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
@@ -34,7 +37,7 @@ func TestEveryStoreHasACase(t *testing.T) {
 	}
 	for kind := range maps.Keys(image.New().Footprint()) {
 		hasCase := slices.ContainsFunc(stores, func(s store) bool { return strings.HasPrefix(s.name, kind) })
-		if !hasCase && kind != "token" { // See TestTokensCountTheirHeap.
+		if !hasCase && kind != "token" && kind != "tenant" { // They have tests of their own.
 			t.Errorf("stores lacks the kind of metadata %q", kind)
 		}
 	}
@@ -55,6 +58,26 @@ func TestStoresCountTheirHeap(t *testing.T) {
 		}
 		expectWithinFactorOfTwo(n.t, counted, heap)
 	})
+}
+
+// Only a cluster with ACLs has tenants with members, so this store is filled without a node.
+func TestTenantsCountTheirHeap(t *testing.T) {
+	heap, all := liveBytes(), image.New()
+	for i := range 100 {
+		tenant := tenants.Tenant{Name: id(i), Prefix: id(i) + "-"}
+		for member := range 25 {
+			tenant.Members = append(tenant.Members, "User:"+long(member, 1000))
+		}
+		all, _ = all.Apply(&metadatapb.Command{Kind: &metadatapb.Command_AlterConfig{AlterConfig: &metadatapb.AlterConfig{
+			Resource: metadatapb.Resource_RESOURCE_BROKER, Name: strconv.Itoa(int(image.TenantBroker)),
+			Set: map[string]string{tenant.Name: tenant.String()},
+		}}})
+	}
+	heap = liveBytes() - heap
+	if len(image.Tenants(all)) != 100 {
+		t.Fatalf("got %d tenants, want 100", len(image.Tenants(all)))
+	}
+	expectWithinFactorOfTwo(t, all.Footprint()["tenant"].Bytes, heap)
 }
 
 // Only a client that has logged in gets a token, so this store is filled without a node.

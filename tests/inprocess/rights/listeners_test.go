@@ -77,7 +77,7 @@ func bindKeys(table reflect.Type, prefix string) (keys []string) {
 		}
 		if name != "" && kind.Kind() == reflect.Struct {
 			keys = append(keys, bindKeys(kind, prefix+name+".")...)
-		} else if name != "" && strings.Contains(prefix+name, "bind") {
+		} else if name != "" && (name == "bind" || prefix == "bind.") {
 			keys = append(keys, prefix+name)
 		}
 	}

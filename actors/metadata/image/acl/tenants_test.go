@@ -29,7 +29,8 @@ func TestTenantsAuthorizeTheirNames(t *testing.T) {
 	cases := []decision{
 		{"ann", Read, Topic("a-secret"), DenyRule}, {"bob", Read, Topic("a-shared"), AllowRule},
 		{"bob", Write, Topic("a-shared"), NoRule}, {"bob", Read, Topic("a"), OpenUnruled},
-		{"bob", Read, Group("dlq.a-1"), OpenUnruled}, {"bob", Describe, User("a-1"), OpenUnruled},
+		{"bob", Read, Group("dlq.a-1"), OpenUnruled}, {"bob", Describe, User("a-1"), NoRule},
+		{"bob", Delete, Cluster, NoRule}, {"bob", Read, Topic("_schemas"), NoRule},
 	}
 	for _, on := range []Resource{Topic("a-1"), Topic("dlq.a-1"), Group("a-"), TransactionalID("a-1"), Subject("a-1")} {
 		cases = append(cases, decision{"ann", Write, on, TenantMember}, decision{"ann", Delete, on, NoRule},
