@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -15,6 +16,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/retriable"
 	"github.com/chronik-go/chronik/internal/show"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/protocol/job"
@@ -38,6 +42,7 @@ type replay struct {
 
 	*cluster  `json:"-"`
 	maxBytes  map[string]int32 // of a batch, for both topics
+	leaders   *logreader.Leaders
 	producer  *kgo.Client
 	alone     *kgo.Client // for a record that fits into its topic only if it is compressed
 	hasOthers bool        // The queue has other groups, which must not get the jobs again.
@@ -102,6 +107,7 @@ func (q *Replay) prepare(s *ops.Session) (*replay, error) {
 	}
 	r := &replay{Rules: rulesOf(q.Topic, member, queue, letters), cluster: c, hasOthers: len(queue.Groups) > 1}
 	r.maxBytes = map[string]int32{q.Topic: maxBytesOf(found[q.Topic]), letters: maxBytesOf(ofLetters)}
+	r.leaders = logreader.NewLeaders(c.client)
 	manual := kgo.RecordPartitioner(kgo.ManualPartitioner())
 	r.producer, err = s.Client(manual, kgo.ProducerLinger(0),
 		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 { return max(r.maxBytes[topic], minBatchBytes) }))
@@ -148,9 +154,6 @@ func (r *replay) partition(index int32, start, end int64) error {
 func (r *replay) move(index int32, letters []*kgo.Record) error {
 	var waiting []*kgo.Record
 	for _, letter := range letters {
-		if letter.Attrs.IsControl() {
-			continue
-		}
 		kept := &kgo.Record{
 			Topic: r.DeadLetters, Partition: index, Timestamp: letter.Timestamp,
 			Key: letter.Key, Value: letter.Value, Headers: letter.Headers,
@@ -204,27 +207,15 @@ func (r *replay) deleteBelow(index int32, offset int64) error {
 	return topic(r.DeadLetters).failed(cmp.Or(err, answers.Error()))
 }
 
-// read calls each with the records of a dead-letter partition between two offsets, a fetch at a time.
+// read calls each with the records of a dead-letter partition between two offsets, a fetch at a time. It uses
+// no franz-go consumer, which would wait for ever if the last offsets have no record, as after a restore.
 func (r *replay) read(index int32, from, end int64, each func([]*kgo.Record) error) error {
-	if from >= end {
-		return nil
-	}
-	at := map[string]map[int32]kgo.Offset{r.DeadLetters: {index: kgo.NewOffset().At(from)}}
-	consumer, err := r.Client(kgo.ConsumePartitions(at), kgo.KeepControlRecords(),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()))
-	if err != nil {
-		return err
-	}
-	defer consumer.PurgeTopicsFromConsuming(r.DeadLetters)
 	for from < end {
-		fetches := consumer.PollFetches(r.Context)
-		if err := fetches.Err(); err != nil {
+		letters, next, err := r.fetch(index, from)
+		if err != nil {
 			return topic(r.DeadLetters).failed(err)
 		}
-		letters := fetches.Records()
-		if len(letters) > 0 {
-			from = letters[len(letters)-1].Offset + 1
-		}
+		from = next
 		letters = slices.DeleteFunc(letters, func(letter *kgo.Record) bool { return letter.Offset >= end })
 		if len(letters) == 0 {
 			continue
@@ -234,6 +225,35 @@ func (r *replay) read(index int32, from, end int64, each func([]*kgo.Record) err
 		}
 	}
 	return nil
+}
+
+const (
+	fetchBytes = 1 << 20
+	// fetchTimeout is how long a replay repeats a fetch that fails or stays empty. Then it gives up.
+	fetchTimeout = time.Minute
+	fetchPause   = 200 * time.Millisecond
+)
+
+// fetch returns the letters from an offset on, which may be none, and the offset for the next fetch.
+func (r *replay) fetch(index int32, from int64) (letters []*kgo.Record, next int64, err error) {
+	options := logreader.Options{MaxBytes: fetchBytes, MaxWait: time.Second}
+	for deadline := time.Now().Add(fetchTimeout); ; {
+		var fetched logreader.Fetched
+		err := r.leaders.Do(r.Context, r.DeadLetters, index, func(reader logreader.Reader) (err error) {
+			fetched, err = reader.Fetch(r.Context, from, options)
+			return err
+		})
+		if err == nil {
+			return fetched.Records()
+		}
+		deadline = deadline.Add(fetched.Throttle)
+		if !retriable.Error(err) || errors.Is(err, logreader.ErrRecreated) || time.Now().After(deadline) {
+			return nil, from, err
+		}
+		if err := backoff.Sleep(r.Context, max(fetchPause, fetched.Throttle)); err != nil {
+			return nil, from, err
+		}
+	}
 }
 
 // jobOf returns the job in a letter, or nil if it has none, or is from another queue or group. The job is due
