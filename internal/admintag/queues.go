@@ -12,6 +12,10 @@ import (
 // answer has it with the Jobs of that group, once the leader has begun to count them.
 const JobsTag JSONTag = tag + 26
 
+// RecordsTag on a partition of a ListOffsets request for the latest offset adds the number of its records to
+// the answer. Unlike the difference of two offsets, that number leaves out what a restore has skipped.
+const RecordsTag JSONTag = tag + 27
+
 // Jobs counts the unfinished jobs of one group in a partition of a work queue.
 type Jobs struct {
 	Ready     int64 `json:"ready"`

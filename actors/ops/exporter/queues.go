@@ -33,8 +33,10 @@ func (p *Page) writeQueues(t *text, i *image.Image) {
 		count(&l, "unread", l.jobs.Unread)
 	}
 	for _, l := range dead {
-		view := l.replica.View()
-		count(&l, "dead", int64(view.End()-view.Start()))
+		// A count that cannot be read is omitted. The log itself reports damage and fetches tiered records.
+		if letters, err := partition.CountRecords(l.replica.View()); err == nil {
+			count(&l, "dead", letters)
+		}
 	}
 	t.family("chronik_queue_oldest_job_seconds", "For how long the oldest unfinished job has been due.")
 	for _, l := range lines {

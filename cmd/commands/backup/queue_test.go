@@ -2,8 +2,10 @@ package backup
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -76,4 +78,41 @@ func TestAReplayEndsAtSkippedOffsets(t *testing.T) {
 			})
 		})
 	}
+}
+
+// hasDead checks the dead jobs in queue show and in the metrics.
+func (c *cluster) hasDead(want int64) {
+	c.t.Helper()
+	var shown []struct{ Dead int64 }
+	if c.must(json.Unmarshal([]byte(c.runQueue(&queues.Show{}, true)), &shown)); shown[0].Dead != want {
+		c.t.Errorf("queue show has %d dead jobs, want %d", shown[0].Dead, want)
+	}
+	client := &http.Client{Transport: withKey{c, apiKey}}
+	response, err := client.Get("http://node-1/metrics/kafka")
+	c.must(err)
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	c.must(err)
+	says(c.t, string(page), fmt.Sprintln(`state="dead",topic="dlq.jobs"}`, want))
+}
+
+func TestSkippedOffsetsAreNoDeadJobs(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1)
+		c.createQueue()
+		c = c.successor()
+		c.hasDead(0)
+		c.addLetters(2)
+		c.hasDead(2)
+		c = c.successor().successor()
+		c.hasDead(2)
+		c.addLetters(3)
+		c.hasDead(5)
+		c.trim("dlq.jobs", gap+1)
+		c.hasDead(4)
+		c.trim("dlq.jobs", gap+100)
+		c.hasDead(3)
+		c.replays(3)
+		c.hasDead(0)
+	})
 }

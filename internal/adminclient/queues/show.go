@@ -180,30 +180,38 @@ func (c *cluster) countJobs(q *Queue, until time.Time) error {
 }
 
 func (c *cluster) askLeaders(name, group string) (sum admintag.Jobs, err error) {
+	answers, err := c.listEnds(name, admintag.JobsTag, group)
+	for _, p := range answers {
+		var jobs admintag.Jobs
+		if !admintag.JobsTag.Read(&p.UnknownTags, &jobs) {
+			return sum, cmp.Or(kerr.ErrorForCode(p.ErrorCode), errNotCounted)
+		}
+		sum = sum.Plus(jobs)
+	}
+	return sum, err
+}
+
+// listEnds asks for the end offset of each partition of a topic, with a tagged field.
+func (c *cluster) listEnds(name string, tag admintag.JSONTag, value any,
+) (answers []kmsg.ListOffsetsResponseTopicPartition, err error) {
 	topics, err := c.admin.ListTopics(c.Context, name)
 	if err = cmp.Or(err, topics[name].Err); err != nil {
-		return sum, err
+		return nil, err
 	}
 	request := requests.ListOffsets(requests.ReadUncommitted)
 	for i, index := range topics[name].Partitions.Numbers() {
 		requests.AddListed(request, name, index, requests.LogEnd)
-		admintag.JobsTag.Set(&request.Topics[0].Partitions[i].UnknownTags, group)
+		tag.Set(&request.Topics[0].Partitions[i].UnknownTags, value)
 	}
 	for _, shard := range c.client.RequestSharded(c.Context, request) {
 		if shard.Err != nil {
-			return sum, shard.Err
+			return nil, shard.Err
 		}
 		for _, answer := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
-			for _, p := range answer.Partitions {
-				var jobs admintag.Jobs
-				if !admintag.JobsTag.Read(&p.UnknownTags, &jobs) {
-					return sum, cmp.Or(kerr.ErrorForCode(p.ErrorCode), errNotCounted)
-				}
-				sum = sum.Plus(jobs)
-			}
+			answers = append(answers, answer.Partitions...)
 		}
 	}
-	return sum, nil
+	return answers, nil
 }
 
 func (c *cluster) countDead(q *Queue) error {
@@ -211,13 +219,18 @@ func (c *cluster) countDead(q *Queue) error {
 	if q.DeadLetters = configs[kafkaconfig.ShareDeadLetters]; err != nil || q.DeadLetters == "" {
 		return err
 	}
-	starts, ends, err := c.logRanges(q.DeadLetters)
+	answers, err := c.listEnds(q.DeadLetters, admintag.RecordsTag, true)
 	if err != nil {
-		return explainMissing(q.DeadLetters, err)
+		return explainMissing(q.DeadLetters, topic(q.DeadLetters).failed(err))
 	}
-	q.Dead = new(int64)
-	for index, end := range ends {
-		*q.Dead += end.Offset - starts[index].Offset
+	var sum int64
+	for _, p := range answers {
+		var letters int64
+		if !admintag.RecordsTag.Read(&p.UnknownTags, &letters) {
+			return topic(q.DeadLetters).failed(cmp.Or(kerr.ErrorForCode(p.ErrorCode), errNotCounted))
+		}
+		sum += letters
 	}
+	q.Dead = &sum
 	return nil
 }

@@ -35,7 +35,8 @@ import (
 // waits for the remote fetch and repeats the lookup. As in Kafka, -5 and -6 find nothing in a topic without
 // tiered storage. With admintag.CopyTag, the latest offset comes with a partition.CopyDescription.
 // With admintag.SizesTag, the earliest one comes with the sizes of a tiered partition. With admintag.JobsTag,
-// the latest one comes with the jobs of a work queue.
+// the latest one comes with the jobs of a work queue, and with admintag.RecordsTag, which may read the disk,
+// with the number of records.
 
 // The timestamps with a special meaning.
 const (
@@ -159,7 +160,7 @@ func newOffsetListing(env *request.Env, client request.Client, r *protocol.Reque
 func (o *offsetListing) needsDisk() bool {
 	for _, topic := range o.request.Topics {
 		for _, p := range topic.Partitions {
-			if p.Timestamp >= 0 || p.Timestamp == timeMaximum {
+			if p.Timestamp >= 0 || p.Timestamp == timeMaximum || admintag.RecordsTag.IsIn(&p.UnknownTags) {
 				return true
 			}
 		}
@@ -230,6 +231,9 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 		if group := ""; admintag.JobsTag.Read(&p.UnknownTags, &group) {
 			return o.countJobs(replica, group, found)
 		}
+		if admintag.RecordsTag.IsIn(&p.UnknownTags) {
+			return o.countRecords(replica, found)
+		}
 	case timeEarliest, timeEarliestLocal, timeLatestTiered, timeEarliestPending:
 		if at := specialOffset(s.View, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {
 			found.Offset, found.LeaderEpoch = int64(at), int32(s.View.EpochAt(at))
@@ -253,6 +257,24 @@ func (o *offsetListing) countJobs(
 		admintag.JobsTag.Set(&found.UnknownTags, jobs)
 	}
 	return code
+}
+
+// countRecords adds the number of records in a partition.
+func (o *offsetListing) countRecords(
+	replica *partition.Replica, found *kmsg.ListOffsetsResponseTopicPartition,
+) protocol.Code {
+	if o.Env.Now().After(o.deadline) {
+		return protocol.RequestTimedOut
+	}
+	count, err := partition.CountRecords(replica.View())
+	for i := 1; i < searchAttempts && errors.Is(err, partitionlog.ErrOffsetOutOfRange); i++ {
+		count, err = partition.CountRecords(replica.View())
+	}
+	if err != nil {
+		return o.searchFailed(replica, err)
+	}
+	admintag.RecordsTag.Set(&found.UnknownTags, count)
+	return protocol.None
 }
 
 // specialOffset returns the offset that a special timestamp denotes: the log start offset, the local log
@@ -322,20 +344,26 @@ func (o *offsetListing) search(replica *partition.Replica, s common.ReplicaState
 		s.View = replica.View()
 		at, ok, err = searchLog(s.View, timestamp)
 	}
-	if remoteFetch, is := errors.AsType[*partitionlog.NotCachedError](err); is {
-		again := o.at
-		again.remoteFetch, o.remote = remoteFetch, append(o.remote, &again)
-		return protocol.RequestTimedOut // final only if the remote fetch misses the deadline
-	}
 	if err != nil {
-		o.Env.Log.Warn().Err(err).Str("partition", replica.Name()).Msg("cannot search partition by timestamp")
-		return codeOfRead(err)
+		return o.searchFailed(replica, err)
 	}
 	if !ok || at.offset >= o.end(s) {
 		return o.checkCaughtUp(s)
 	}
 	found.Offset, found.Timestamp, found.LeaderEpoch = int64(at.offset), at.timestamp, int32(at.epoch)
 	return protocol.None
+}
+
+// searchFailed returns the code for an error of the log. If records have yet to come from tiered storage,
+// it has the lookup repeated.
+func (o *offsetListing) searchFailed(replica *partition.Replica, err error) protocol.Code {
+	if remoteFetch, is := errors.AsType[*partitionlog.NotCachedError](err); is {
+		again := o.at
+		again.remoteFetch, o.remote = remoteFetch, append(o.remote, &again)
+		return protocol.RequestTimedOut // final only if the remote fetch misses the deadline
+	}
+	o.Env.Log.Warn().Err(err).Str("partition", replica.Name()).Msg("cannot search partition")
+	return codeOfRead(err)
 }
 
 // foundRecord is a record that a search found.
