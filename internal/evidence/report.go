@@ -1,6 +1,9 @@
 package evidence
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Report is a node's answer to a Query. It leaves out the topics that the caller may not describe.
 type Report struct {
@@ -9,7 +12,7 @@ type Report struct {
 	Fetches    []Fetch             `json:"fetches,omitempty"`
 	Denials    []Denial            `json:"denials,omitempty"`
 	Throttles  []Throttle          `json:"throttles,omitempty"`
-	Incomplete bool                `json:"incomplete,omitempty"` // Some fetches are missing.
+	Incomplete bool                `json:"incomplete,omitempty"` // Some fetches or denials are missing.
 }
 
 // History is what a coordinator has seen of a group since it has loaded the group.
@@ -100,6 +103,15 @@ type Denial struct {
 	Topic     string        `json:"topic,omitempty"` // If it is empty, the operation was on the group.
 	Group     string        `json:"group,omitempty"` // It is empty if the request has named no group.
 	Age       time.Duration `json:"age"`
+	// ReadableGroups are the groups of the query that the principal may read, as Clip returns them. The list
+	// is nil if the request has named a group, or if the node is too old to tell.
+	ReadableGroups []string `json:"readable_groups,omitzero"`
+}
+
+// MayConcern reports whether a denial that names no group can be that of a consumer of a group. The client id
+// and the host do not settle that, since different users may share both.
+func (d Denial) MayConcern(group string) bool {
+	return d.ReadableGroups == nil || slices.Contains(d.ReadableGroups, Clip(group))
 }
 
 // Throttle says that a quota has delayed a client.

@@ -31,9 +31,10 @@ type terminal struct {
 func (t terminal) says(line string, want ...string) {
 	t.Helper()
 	var commands struct {
-		ACL    ACLs    `cmd:"" name:"acl"`
-		Role   Roles   `cmd:""`
-		Tenant Tenants `cmd:""`
+		ACL    ACLs          `cmd:"" name:"acl"`
+		Group  groupCommands `cmd:""`
+		Role   Roles         `cmd:""`
+		Tenant Tenants       `cmd:""`
 	}
 	parsed, err := kong.Must(&commands).Parse(strings.Split(line, " "))
 	if err != nil {

@@ -49,6 +49,9 @@ func (d *diagnosis) checkTopicDenials(p *Position) bool {
 	}
 	fetch, candidates := d.fetchOf(p), d.withFormerClients(d.candidates(p))
 	for _, denial := range denials {
+		if !denial.MayConcern(d.Name) {
+			continue
+		}
 		member, known := match(candidates, denial.Client)
 		readsSince := fetch.active() && fetch.Idle < max(denial.Age, time.Second)
 		if !known || readsSince || denial.Host == "" && !d.isStalled(p) {

@@ -23,9 +23,11 @@ type reportBuilder struct {
 	common.TopicAccess
 	evidence.Report
 	groups  map[string]bool // as evidence.Clip returns them
+	names   []string        // of the same groups, in full
 	clients activity.Clients
 
-	allDenials bool
+	allDenials   bool
+	listedGroups int // in all denials; beyond evidence.MaxEntries, the report is incomplete
 }
 
 // reportEvidence returns the task for a query, or for the error in its place.
@@ -39,6 +41,7 @@ func reportEvidence(env *request.Env, client request.Client, query *evidence.Que
 		if !env.May(client, acl.Describe, acl.Group(group)) {
 			continue
 		}
+		b.names = append(b.names, group)
 		if b.groups[evidence.Clip(group)] = true; query.Histories {
 			task.Items = append(task.Items, common.CoordinatorCall{Key: group, Body: groupactor.DescribeHistory{}})
 		}
@@ -126,7 +129,26 @@ func (b *reportBuilder) addDenial(d activity.Denial, age time.Duration) {
 	if b.Env.May(b.Client, acl.Describe, acl.Cluster) {
 		denial.Principal = d.Principal
 	}
+	if d.Group == "" {
+		if b.listedGroups > evidence.MaxEntries {
+			b.Incomplete = true
+			return
+		}
+		denial.ReadableGroups = b.readableGroups(denied)
+		b.listedGroups += len(denial.ReadableGroups)
+	}
 	b.Denials = append(b.Denials, denial)
+}
+
+// readableGroups returns the groups of the query that a client may read. The result is never nil.
+func (b *reportBuilder) readableGroups(client request.Client) []string {
+	readable := []string{}
+	for _, group := range b.names {
+		if b.Env.May(client, acl.Read, acl.Group(group)) {
+			readable = append(readable, evidence.Clip(group))
+		}
+	}
+	return readable
 }
 
 // addThrottle adds a throttle that concerns the query, unless its quota has been removed.
