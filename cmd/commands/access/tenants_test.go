@@ -39,6 +39,11 @@ func TestTenantSetChangesOnlyWhatItNames(t *testing.T) {
 		says("tenant set teama --remove-member ann --remove-member anne --remove-member eve",
 			"ann removed as member", `does not name "anne"`, `"eve" is still an admin`)
 		says("tenant list", "teama", "0 of 100")
+		says("tenant set teama --partitions UNLIMITED --bound retention.ms=Unlimited",
+			"partitions unlimited; retention.ms unlimited")
+		says("tenant set teama --member CN=kim,O=shop --member User:a,b", `"CN=kim,O=shop" and "a,b" added`)
+		says("tenant show teama", `members: Group:pay, "CN=kim,O=shop", "a,b"`)
+		says("tenant set teama --remove-member a,b", `"a,b" removed`)
 
 		for flags, want := range map[string]string{
 			"--partitions 0": "greater than 0", "--storage 1.5": "add a unit", "--storage=": "--storage",
@@ -47,6 +52,7 @@ func TestTenantSetChangesOnlyWhatItNames(t *testing.T) {
 			"--bound retention.ms=..0": "greater than 0", "--bound retention.ms=soon..": "is not a time",
 			"--bound retention=1..2": "no topic config", "--bound cleanup.policy=1..2": "whole number",
 			"--member group:pay": `write "Group:pay"`, "--member *": "cannot belong", "--admin ann\r": "carriage return",
+			"--member bob,eve": `write "User:bob,eve" for one`, "--bound cleanup.policy=delete": "whole number",
 			"--member kim --remove-member kim": "both added and removed",
 		} {
 			says("tenant set teama "+flags, "error", want)

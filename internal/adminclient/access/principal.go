@@ -35,6 +35,11 @@ func NameOf(principal string) string {
 	return principal
 }
 
+// looksLikeList reports whether a name has a comma, and is no distinguished name, which also has "=".
+func looksLikeList(name string) bool {
+	return strings.Contains(name, ",") && !strings.Contains(name, "=")
+}
+
 // newPrincipal is principalOf for a name that is to be stored. It drops the blanks around the name, with
 // which it would match no client.
 func newPrincipal(typed string) (string, error) {

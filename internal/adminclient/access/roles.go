@@ -205,7 +205,7 @@ func (a *AddMembers) Plan(s *ops.Session) (*ops.Plan, error) {
 		case one.Principal == anonymous:
 			plan.Harms = append(plan.Harms,
 				"Every client that has not logged in then has the permissions of role "+quoted(one.Group)+".")
-		case strings.Contains(name, ",") && !strings.Contains(name, "="): // A distinguished name has both.
+		case looksLikeList(name):
 			s.Note("%s was taken for one user; separate several users with spaces.", name)
 		}
 	}

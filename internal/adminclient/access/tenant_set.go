@@ -144,11 +144,13 @@ func (c *SetTenant) apply(t *tenants.Tenant) error {
 
 func parseRate(text string) (int64, error) { return ops.ParseBytes(strings.TrimSuffix(text, "/s")) }
 
+func isUnlimited(text string) bool { return strings.EqualFold(strings.TrimSpace(text), unlimited) }
+
 // setLimit refuses 0, which the cluster would take for no limit.
 func setLimit(limit *int64, flag string, text *string, parse func(string) (int64, error)) (err error) {
 	switch {
 	case text == nil:
-	case strings.TrimSpace(*text) == unlimited:
+	case isUnlimited(*text):
 		*limit = 0
 	default:
 		if *limit, err = parse(strings.TrimSpace(*text)); err != nil {
@@ -165,12 +167,14 @@ func setBound(bounds map[string]tenants.Bound, text string) error {
 	key, value, _ := strings.Cut(text, "=")
 	key = strings.TrimSpace(key)
 	least, most, isRange := strings.Cut(value, "..")
-	switch {
-	case kafkaconfig.Topic.Lookup(key) == nil:
+	switch definition := kafkaconfig.Topic.Lookup(key); {
+	case definition == nil:
 		return ops.Misuse("--bound: %s is no topic config", quoted(key))
-	case strings.TrimSpace(value) == unlimited:
+	case isUnlimited(value):
 		delete(bounds, key)
 		return nil
+	case definition.Type != kafkaconfig.Int && definition.Type != kafkaconfig.Long:
+		return ops.Misuse("--bound: only a config that is a whole number has bounds, and %s is none", key)
 	case !isRange:
 		return ops.Misuse("--bound: write %[1]s=MIN..MAX, %[1]s=MIN.., %[1]s=..MAX or %[1]s=unlimited", key)
 	}
@@ -210,6 +214,9 @@ func setPrincipals(list *[]string, add, remove []string) error {
 		switch principal, err := newPrincipal(name); {
 		case err != nil:
 			return err
+		case looksLikeList(name) && !hasType(strings.TrimSpace(name)):
+			return ops.Misuse("%s may be several users or one: add each by itself, or write %s for one",
+				quoted(name), quoted(principal))
 		case removed[principal]:
 			return ops.Misuse("%s is both added and removed", quoted(name))
 		case !slices.Contains(next, principal):
@@ -238,7 +245,7 @@ func tenantChanges(before, next Tenant) (changes []string) {
 	changes = append(changes, missingFrom(before.BoundTexts(), next.BoundTexts())...)
 	describe := func(principals []string, what string) {
 		if len(principals) > 0 {
-			changes = append(changes, listed(NamesOf(principals))+" "+what)
+			changes = append(changes, listed(printedNames(principals))+" "+what)
 		}
 	}
 	describe(missingFrom(before.Admins, next.Admins), "added as admin")

@@ -189,8 +189,8 @@ func (c *ShowTenant) Run(s *ops.Session) error {
 func (t Tenant) print(s *ops.Session) error {
 	lines := []string{
 		"tenant:  " + t.Name, "prefix:  " + t.Prefix, "topics:  " + strconv.Itoa(t.Usage.Topics),
-		"admins:  " + cmp.Or(strings.Join(NamesOf(t.Admins), ", "), "none"),
-		"members: " + cmp.Or(strings.Join(NamesOf(t.Members), ", "), "none"),
+		"admins:  " + cmp.Or(strings.Join(printedNames(t.Admins), ", "), "none"),
+		"members: " + cmp.Or(strings.Join(printedNames(t.Members), ", "), "none"),
 	}
 	for _, bound := range t.BoundTexts() {
 		lines = append(lines, "bound:   "+bound)
@@ -214,6 +214,17 @@ func (t Tenant) print(s *ops.Session) error {
 func NamesOf(principals []string) (names []string) {
 	for _, principal := range principals {
 		names = append(names, NameOf(principal))
+	}
+	return names
+}
+
+// printedNames is NamesOf for a list in a line. It quotes the names that could be read as several.
+func printedNames(principals []string) []string {
+	names := NamesOf(principals)
+	for i, name := range names {
+		if strings.ContainsAny(name, `, "`) {
+			names[i] = strconv.Quote(name)
+		}
 	}
 	return names
 }
