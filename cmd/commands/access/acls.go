@@ -81,7 +81,7 @@ type Explain struct {
 	On      string   `arg:"" optional:"" name:"resource" help:"A topic, group:NAME, transaction:NAME, token:NAME, user:NAME or cluster."`
 	Subject string   `name:"subject" placeholder:"NAME" help:"A subject of the schema registry, in place of the resource."`
 	Host    string   `name:"host" placeholder:"IP" help:"Address of the client (default one that no ACL names)."`
-	Claimed []string `name:"role" sep:"none" placeholder:"NAME" help:"A group that the user's OAuth token claims. Stored memberships always count."`
+	Claimed []string `name:"role" sep:"none" placeholder:"NAME" help:"A group of the user in LDAP or an OAuth token. Stored memberships always count."`
 }
 
 // Run runs the command.

@@ -9,7 +9,7 @@ import (
 type Roles struct {
 	session.Flags
 
-	List   ListMembers   `cmd:"" help:"List the members that the cluster stores. Groups from OAuth tokens count in addition."`
+	List   ListMembers   `cmd:"" help:"List the members that the cluster stores. Groups from LDAP and OAuth tokens count in addition."`
 	Add    AddMembers    `cmd:"" help:"Add users to a role, such as: role add payments ann bob. ACLs name it as Group:payments."`
 	Remove RemoveMembers `cmd:"" help:"Remove users from a role. They lose what it allows, and what it denies."`
 }

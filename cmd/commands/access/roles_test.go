@@ -68,7 +68,8 @@ func TestExplainNamesWhatDecides(t *testing.T) {
 		says := terminal{t, b.Client(t)}.says
 		says("acl explain ann read orders", "allowed", "open_unruled")
 		says("acl allow Group:pay read ord*", "Group:pay may read topics ord*")
-		says("acl explain ann read orders", "denied", "no ACL allows it")
+		says("acl explain ann read orders", "denied", "no ACL allows it", "give --role")
+		says("acl explain ann read orders --role temps", "denied", "!give --role")
 		says("role add pay ann bob", "ann and bob added to role pay")
 		says("role list --member bob --json", `"User:bob"`, `"pay"`)
 		says("acl explain ann describe orders", "allowed", "ALLOW Group:pay read on topics ord* from anywhere", "roles: pay")

@@ -20,7 +20,7 @@ type Explain struct {
 	On      string   // A topic, "cluster", or TYPE:NAME such as group:billing.
 	Subject string   // A subject of the schema registry, in place of On.
 	Host    string   // The client's address. Empty means one that no ACL names.
-	Claimed []string // The groups that the user's OAuth token claims.
+	Claimed []string // The groups that the user has in LDAP or in an OAuth token.
 }
 
 // explained is what Explain prints.
@@ -97,6 +97,9 @@ func (e *explained) lines() []string {
 	lines := []string{fmt.Sprintf(format, who(e.Principal), verbOf(e.Operation), on), e.cause()}
 	if len(e.Groups) > 0 {
 		lines = append(lines, "roles: "+strings.Join(e.Groups, ", "))
+	}
+	if e.Reason == acl.NoRule && len(e.Claimed) == 0 {
+		lines = append(lines, "groups from LDAP or a token were left out; give --role to include them")
 	}
 	if e.DependsOnHost && e.Host == "" {
 		lines = append(lines, "ACLs for certain addresses were left out; give --host to include them")

@@ -60,10 +60,10 @@ func noteUnknown(s *ops.Session, known acl.Preview, principal string) {
 	switch one, described := known.Principals[principal]; {
 	case !described || one.Known:
 	case isUser(principal):
-		s.Note("There is no user %s yet. Check the spelling, unless the login is by certificate or token.",
-			quoted(NameOf(principal)))
+		s.Note("There is no user %s yet. Check the spelling, unless the login is by certificate, token, "+
+			"LDAP or Kerberos.", quoted(NameOf(principal)))
 	case strings.HasPrefix(principal, acl.GroupPrefix):
-		s.Note("The role %s has no members yet. Check the spelling, unless tokens name it.",
+		s.Note("The role %s has no members yet. Check the spelling, unless it is a group in LDAP or in tokens.",
 			quoted(groupOf(principal)))
 	}
 }

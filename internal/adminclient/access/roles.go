@@ -73,7 +73,7 @@ func checkNotRole(s *ops.Session, client *kgo.Client, name string) error {
 		return nil
 	}
 	role := acl.GroupPrefix + name
-	if len(members) == 0 { // A group from OAuth tokens shows only in ACLs.
+	if len(members) == 0 { // A group from LDAP or OAuth tokens shows only in ACLs.
 		if rules, err := findOf(s, client, requests.AllACLs(), role); err != nil || len(rules) == 0 {
 			return nil
 		}
@@ -247,7 +247,7 @@ func (r *RemoveMembers) Plan(s *ops.Session) (*ops.Plan, error) {
 	}
 	plan.Final = true
 	plan.Facts = append(plan.Facts,
-		"What the role allows and denies stops counting, unless the OAuth token of the user names the role.")
+		"What the role allows and denies stops counting, unless LDAP or a token gives the user the role.")
 	return plan, nil
 }
 
