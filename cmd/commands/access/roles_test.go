@@ -70,7 +70,8 @@ func TestExplainNamesWhatDecides(t *testing.T) {
 		says("acl allow Group:pay read ord*", "Group:pay may read topics ord*")
 		says("acl explain ann read orders", "denied", "no ACL allows it", "give --role")
 		says("acl explain ann read orders --role temps", "denied", "!give --role")
-		says("role add pay ann bob", "ann and bob added to role pay")
+		says("role add pay ann bob", "ann and bob added to role pay", "ldap.share_roles")
+		says("role add pay bob", "added", "!ldap.share_roles")
 		says("role list --member bob --json", `"User:bob"`, `"pay"`)
 		says("acl explain ann describe orders", "allowed", "ALLOW Group:pay read on topics ord* from anywhere", "roles: pay")
 		says("acl deny Group:temps read orders --host 2001:db8::/32", "may not")
@@ -92,7 +93,7 @@ func TestExplainNamesWhatDecides(t *testing.T) {
 		says("acl deny User:pay read t", "pay may not read")
 		says("acl deny Group:claimed read t", "may not read")
 		says("acl deny claimed read t", `write "Group:claimed"`, "may not read")
-		says("role add ops ann,bob", "taken for one user")
+		says("role add ops ann,bob", "taken for one user", "!ldap.share_roles")
 		for _, line := range []string{"acl deny ann\r read t", "acl deny ann read t\r", "role add ops ann\r", "role add ops\r ann"} {
 			says(line, "error", "carriage return")
 		}

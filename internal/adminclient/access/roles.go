@@ -171,7 +171,19 @@ func planMembers(s *ops.Session, client *kgo.Client, change acl.MemberChange) (*
 	for _, one := range change.Add {
 		noteUnknown(s, after, one.Principal)
 	}
+	if len(change.Add) > 0 && after.Principals[about[0]].Known {
+		noteNewRole(s, client, group)
+	}
 	return plan, nil
+}
+
+// noteNewRole is for a role that an ACL, a tenant or a setting names. Without stored members it may be a
+// group of a directory. The note does not ask, since a Kafka listener does not tell whether there is one.
+func noteNewRole(s *ops.Session, client *kgo.Client, role string) {
+	if stored, err := findMembers(s, client, acl.Member{Group: role}); err == nil && len(stored) == 0 {
+		s.Note("The role %s has no stored members yet. If it is a group in LDAP, storing one locks out the "+
+			"users of that group, unless ldap.share_roles is on.", quoted(role))
+	}
 }
 
 const maxNamedMembers = 5
