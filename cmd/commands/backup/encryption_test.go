@@ -48,6 +48,9 @@ func TestAnEncryptedBucketIsRestoredWithItsKeyAlone(t *testing.T) {
 			return encryption.Show{Config: &path}
 		}
 		result[agebucket.State](old, &encryption.AddKey{Show: configured(oldKey), File: spare})
+		old.fails(&encryption.RetireKey{Show: configured(oldKey), Key: "abc"}, `has no key "abc"`)
+		old.fails(&encryption.RetireKey{Show: configured(oldKey), Key: oldID}, "needs --yes")
+		old.fails(new(configured("")), "is not set in")
 		retire := &encryption.RetireKey{Show: configured(spare), Key: oldID, Yes: true}
 		old.fails(retire, "node 1 has no other key")
 		retire.ForgetNode = []int32{1}
@@ -70,5 +73,17 @@ func TestAnEncryptedBucketIsRestoredWithItsKeyAlone(t *testing.T) {
 		next.restore()
 		next.reads("events", 0, 0, 1000)
 		next.reads("state", 0, 0, 1000)
+	})
+}
+
+func TestEncryptionShowSaysThatAPlainBucketWaitsForTheOtherNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, key := newKey(t)
+		c := start(t, t.TempDir(), 1, withKeys(""))
+		c.backup()
+		path := filepath.Join(t.TempDir(), "chronik.toml")
+		text := "[remote]\nurl = '" + c.bucket + "'\nage_key_file = '" + key + "'\nage_accept_plain = true\n"
+		c.must(os.WriteFile(path, []byte(text), 0o600))
+		c.fails(&encryption.Show{Config: &path}, "waits for the other nodes")
 	})
 }

@@ -2,6 +2,9 @@ package encryption
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -56,9 +59,7 @@ type Show struct {
 }
 
 // Run prints the state.
-func (c *Show) Run(s *session.Session) error {
-	return c.run(s, func(context.Context, *agebucket.Bucket, uint32) error { return nil })
-}
+func (c *Show) Run(s *session.Session) error { return c.run(s, noChange) }
 
 // AddKey is chronik-server encryption add-key.
 type AddKey struct {
@@ -83,6 +84,12 @@ type RetireKey struct {
 
 // Run retires the key.
 func (c *RetireKey) Run(s *session.Session) error {
+	before, _, err := c.apply(s, noChange)
+	if err != nil {
+		return err
+	} else if !slices.ContainsFunc(before.Keys, func(key agebucket.KeyState) bool { return key.ID == c.Key }) {
+		return fmt.Errorf("the keyring has no key %q; encryption show lists its keys", c.Key)
+	}
 	if err := s.Confirm(c.Yes, "Retire key "+show.Text(c.Key)+" for good?"); err != nil {
 		return err
 	}
@@ -91,40 +98,64 @@ func (c *RetireKey) Run(s *session.Session) error {
 	})
 }
 
-func (c *Show) run(s *session.Session, change func(context.Context, *agebucket.Bucket, uint32) error) error {
-	path := config.Path(s.Environ)
-	if c.Config != nil {
-		path = config.FilePath(*c.Config, s.Environ)
-	}
-	settings, _, err := session.ReadSettings(path, s.Environ)
+// keyringChange changes the keyring of a bucket, whose owner has the number.
+type keyringChange func(ctx context.Context, b *agebucket.Bucket, owner uint32) error
+
+func noChange(context.Context, *agebucket.Bucket, uint32) error { return nil }
+
+func (c *Show) run(s *session.Session, change keyringChange) error {
+	state, acceptsPlain, err := c.apply(s, change)
 	if err != nil {
 		return err
-	} else if settings.Remote.AgeKeyFile == "" {
-		return ops.Misuse("remote.age_key_file is not set; name the configuration of a node with --config")
+	} else if acceptsPlain {
+		s.Note("The bucket is encrypted now; remove remote.age_accept_plain from all nodes.")
+	}
+	return printState(s, state)
+}
+
+// apply returns the state after a change, and the value of remote.age_accept_plain.
+func (c *Show) apply(s *session.Session, change keyringChange,
+) (state agebucket.State, plain bool, err error) {
+	settings, err := c.settings(s)
+	if err != nil {
+		return state, false, err
 	}
 	prefix, err := offline.OpenPrefix(vfs.OS(), settings)
 	if err != nil {
-		return err
+		return state, false, err
 	}
 	b := prefix.Bucket().(*agebucket.Bucket)
 	defer b.Rest()
 	ctx, cancel := context.WithTimeout(s.Context, timeout)
 	defer cancel()
 	ownership, err := prefix.ReadOwnership(ctx) // It fails without a keyring, since a command owns nothing.
-	if err != nil {
-		return err
+	if plain = settings.Remote.AgeAcceptPlain; plain && errors.Is(err, agebucket.ErrPlain) {
+		err = fmt.Errorf("%s is still plain: the encryption waits for the other nodes, and begins when all have "+
+			"been restarted with remote.age_key_file and remote.age_accept_plain", b)
 	}
-	if err := change(ctx, b, ownership.Owner); err != nil {
-		return err
+	if err == nil {
+		err = change(ctx, b, ownership.Owner)
 	}
-	state, err := b.State(ctx, ownership.Owner)
-	if err != nil {
-		return err
+	if err == nil {
+		state, err = b.State(ctx, ownership.Owner)
 	}
-	if settings.Remote.AgeAcceptPlain {
-		s.Note("The bucket is encrypted now; remove remote.age_accept_plain from all nodes.")
+	return state, plain, err
+}
+
+// settings returns the configuration of a node that has a key file.
+func (c *Show) settings(s *session.Session) (*config.Config, error) {
+	path := config.Path(s.Environ)
+	if c.Config != nil {
+		path = config.FilePath(*c.Config, s.Environ)
 	}
-	return printState(s, state)
+	settings, _, err := session.ReadSettings(path, s.Environ)
+	switch {
+	case err != nil || settings.Remote.AgeKeyFile != "":
+		return settings, err
+	case path != "":
+		return nil, ops.Misuse("remote.age_key_file is not set in %s, so that node has no key", show.Text(path))
+	}
+	return nil, ops.Misuse("remote.age_key_file is not set; name the configuration of a node with --config")
 }
 
 func printState(s *session.Session, state agebucket.State) error {

@@ -29,6 +29,10 @@ const (
 	copies     = "ab"
 )
 
+// ErrPlain is wrapped by the errors about a prefix that has no keyring, and whose plain objects are not
+// accepted. Only the owner of the prefix can begin to encrypt it.
+var ErrPlain = errors.New("has no keyring, although remote.age_key_file is set")
+
 var errBusy = errors.New("others keep changing the keyring")
 
 // keeper has the newest keyring that a process has seen.
@@ -86,7 +90,7 @@ func (k *keeper) CheckPlain(own bool) error {
 }
 
 func (k *keeper) errPlain() error {
-	return fmt.Errorf("%s has no keyring, although remote.age_key_file is set", k.store)
+	return fmt.Errorf("%s %w", k.store, ErrPlain)
 }
 
 // known returns a keyring without a request if it can, and nil if the prefix has none.
