@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/internal/adminclient/access"
 	"github.com/chronik-go/chronik/internal/adminclient/ops"
 	"github.com/chronik-go/chronik/internal/show"
 )
@@ -48,7 +50,7 @@ func (r *reasons) lines() []string {
 
 // noteUnknown says why the records, sizes or rates of topics are not known.
 func (l *sample) noteUnknown(s *ops.Session, found []kadm.TopicDetail, described []Summary) {
-	if l.hidden != nil {
+	if l.hidden != nil && !isTenantRefusal(s, l.hidden) {
 		s.Note("Sizes are unknown: %v", ops.Explain(l.hidden))
 	}
 	var all reasons
@@ -67,6 +69,16 @@ func (l *sample) noteUnknown(s *ops.Session, found []kadm.TopicDetail, described
 	for _, line := range all.lines() {
 		s.Note("%s", line)
 	}
+}
+
+// isTenantRefusal reports whether a member of a tenant was refused something of the cluster. That is meant
+// to be so, and needs no note. A user who may not describe the cluster sees only its own tenants.
+func isTenantRefusal(s *ops.Session, err error) bool {
+	if !errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return false
+	}
+	own, err := new(access.ListTenants).Result(s)
+	return err == nil && len(own) > 0
 }
 
 const leaderless = "a partition has no leader"
