@@ -60,6 +60,9 @@ func (q *Create) Run(s *ops.Session) error {
 		for _, step := range steps {
 			if err := step(validateOnly); err != nil && validateOnly {
 				return fmt.Errorf("nothing was changed: %w", err)
+			} else if errors.Is(err, kerr.PolicyViolation) { // Each topic was validated without the other.
+				return fmt.Errorf("the queue does not fit beside its dead-letter topic %s; make room and repeat "+
+					"the command, or delete that topic: %w", made.DeadLetters, err)
 			} else if err != nil {
 				return fmt.Errorf("the queue is not complete; repeat the command: %w", err)
 			}

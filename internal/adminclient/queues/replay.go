@@ -41,6 +41,7 @@ type replay struct {
 	producer  *kgo.Client
 	alone     *kgo.Client // for a record that fits into its topic only if it is compressed
 	hasOthers bool        // The queue has other groups, which must not get the jobs again.
+	hasSent   bool        // A record may have been written, even if its request has failed.
 }
 
 // Run replays the letters that are there when it begins.
@@ -55,7 +56,9 @@ func (q *Replay) Run(s *ops.Session) error {
 			err = r.partition(index, starts[index].Offset, ends[index].Offset)
 		}
 	}
-	if err != nil {
+	if err != nil && !r.hasSent {
+		err = fmt.Errorf("the letters stay in %s: %w", r.DeadLetters, err)
+	} else if err != nil {
 		err = fmt.Errorf("the other letters stay in %s, and a repeated command may send some twice: %w",
 			r.DeadLetters, err)
 	} else if r.Kept > 0 {
@@ -190,6 +193,7 @@ func (r *replay) fits(record *kgo.Record) bool {
 func (r *replay) send(producer *kgo.Client, records ...*kgo.Record) error {
 	results := producer.ProduceSync(r.Context, records...)
 	for _, result := range results {
+		r.hasSent = r.hasSent || !errors.Is(result.Err, kerr.TopicAuthorizationFailed)
 		if result.Err == nil && result.Record.Topic == r.Topic {
 			r.Replayed++
 		}
