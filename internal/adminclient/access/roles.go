@@ -73,7 +73,7 @@ func checkNotRole(s *ops.Session, client *kgo.Client, name string) error {
 		return nil
 	}
 	role := acl.GroupPrefix + name
-	if len(members) == 0 { // A group from OAuth tokens shows only in ACLs.
+	if len(members) == 0 { // A group from LDAP or OAuth tokens shows only in ACLs.
 		if rules, err := findOf(s, client, requests.AllACLs(), role); err != nil || len(rules) == 0 {
 			return nil
 		}
@@ -171,7 +171,19 @@ func planMembers(s *ops.Session, client *kgo.Client, change acl.MemberChange) (*
 	for _, one := range change.Add {
 		noteUnknown(s, after, one.Principal)
 	}
+	if len(change.Add) > 0 && after.Principals[about[0]].Known {
+		noteNewRole(s, client, group)
+	}
 	return plan, nil
+}
+
+// noteNewRole is for a role that an ACL, a tenant or a setting names. Without stored members it may be a
+// group of a directory. The note does not ask, since a Kafka listener does not tell whether there is one.
+func noteNewRole(s *ops.Session, client *kgo.Client, role string) {
+	if stored, err := findMembers(s, client, acl.Member{Group: role}); err == nil && len(stored) == 0 {
+		s.Note("The role %s has no stored members yet. If it is a group in LDAP, storing one locks out the "+
+			"users of that group, unless ldap.share_roles is on.", quoted(role))
+	}
 }
 
 const maxNamedMembers = 5
@@ -205,7 +217,7 @@ func (a *AddMembers) Plan(s *ops.Session) (*ops.Plan, error) {
 		case one.Principal == anonymous:
 			plan.Harms = append(plan.Harms,
 				"Every client that has not logged in then has the permissions of role "+quoted(one.Group)+".")
-		case strings.Contains(name, ",") && !strings.Contains(name, "="): // A distinguished name has both.
+		case looksLikeList(name):
 			s.Note("%s was taken for one user; separate several users with spaces.", name)
 		}
 	}
@@ -247,7 +259,7 @@ func (r *RemoveMembers) Plan(s *ops.Session) (*ops.Plan, error) {
 	}
 	plan.Final = true
 	plan.Facts = append(plan.Facts,
-		"What the role allows and denies stops counting, unless the OAuth token of the user names the role.")
+		"What the role allows and denies stops counting, unless LDAP or a token gives the user the role.")
 	return plan, nil
 }
 
