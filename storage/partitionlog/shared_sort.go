@@ -208,6 +208,11 @@ func (c *sortedCopy) write(data []byte, at SegmentPosition) error {
 func (s *Sort) Commit() (checkpoint bool, err error) {
 	defer s.Close()
 	l := s.log
+	defer func() {
+		if err != nil && !l.files.owner() { // The files of a deleted partition may be gone already.
+			err = errors.Join(ErrClosed, err)
+		}
+	}()
 	for i, c := range s.copies {
 		if planted.RecordUnsyncedSort {
 			c.file.Unpin(filecache.AnyWrites)

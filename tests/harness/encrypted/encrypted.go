@@ -26,12 +26,17 @@ func View(b bucket.Bucket) bucket.Bucket {
 	return view
 }
 
+// Stored returns the bucket below one from View.
+func Stored(b bucket.Bucket) bucket.Bucket {
+	if view, is := b.(*agebucket.Bucket); is {
+		return view.Bucket
+	}
+	return b
+}
+
 // Prefix is archive.NewPrefix for a bucket from View.
 func Prefix(b bucket.Bucket, cluster func() string) *archive.Prefix {
-	if view, is := b.(*agebucket.Bucket); is {
-		b = view.Bucket
-	}
-	prefix := archive.NewPrefix(b, cluster, nil)
+	prefix := archive.NewPrefix(Stored(b), cluster, nil)
 	if err := prefix.UseKeys(archive.KeyOptions{File: KeyFile()}); err != nil {
 		panic(err)
 	}

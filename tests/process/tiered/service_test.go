@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/tests/harness/encrypted"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestRealServerKeepsThePromisesOfABucket(t *testing.T) {
 	t.Parallel()
 	s, ctx := newSite(t, lab.Options{}), bounded(t)
-	b, data := s.bucket, numbered(1, 1<<20)
+	b, data := encrypted.Stored(s.bucket), numbered(1, 1<<20)
 	const name = "a/b+c %41/x.log"
 	must(t, b.Put(ctx, name, bucket.BodyOf(data)))
 	must(t, b.Put(ctx, "empty", bucket.BodyOf(nil)))
