@@ -120,6 +120,7 @@ type unknownType struct{ net.Conn }
 
 func (c unknownType) Write(request []byte) (int, error) {
 	if kmsg.Key(request[5]) == kmsg.DescribeConfigs { // Only an empty name and some flags follow the type.
+		request = bytes.Clone(request)
 		request[bytes.LastIndexByte(request, byte(admintag.TenantResource))]++
 	}
 	return c.Conn.Write(request)
